@@ -141,6 +141,8 @@ used_aggregator(p2pi_part *part)
 {
     const p2pi_screening *s = &part->comm.screening;
     const char *method = part->setting.method;
+    const int accumulates =
+        s->gossip && (part->method->traits & (P2P_METHOD_EXACT | P2P_METHOD_CONSENSUS)) == P2P_METHOD_EXACT;
 
     if (s->robust && !(part->uses & P2PI_USES_RULE))
         return p2p_fail(P2P_ENOTSUP,
@@ -153,7 +155,12 @@ used_aggregator(p2pi_part *part)
                         "aggregator \"%s\" starts from its previous result: method \"%s\" combines more than one "
                         "kind of vector; use geomed, or method robust-gossip or robust-choco",
                         s->spec, method);
-    if (s->gossip && (part->method->traits & (P2P_METHOD_EXACT | P2P_METHOD_CONSENSUS)) == P2P_METHOD_EXACT)
+    if (accumulates && part->setting.batch > 0)
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\" accumulates the bias of aggregator \"%s\" on minibatches, and diverges; use "
+                        "robust-gossip or robust-choco, or batch 0",
+                        method, s->spec);
+    if (accumulates)
         p2p_warn(&part->context,
                  "method \"%s\" accumulates the part of an attack that passes aggregator \"%s\"; use robust-gossip "
                  "or robust-choco",
@@ -161,19 +168,18 @@ used_aggregator(p2pi_part *part)
     return P2P_OK;
 }
 
-/* A channel carries all-reduces, and weighted means of plain vectors. A single collective with duals has no such mean. */
+/* A channel carries all-reduces, and weighted means of plain vectors. Duals would accumulate its noise. */
 static p2p_status
 used_channel(const p2pi_part *part)
 {
     const unsigned uses = part->uses;
-    const int mixes = (uses & ~(unsigned)P2PI_USES_DUALS) == P2PI_USES_RULE && !part->comm.screening.gossip &&
-                      (!(uses & P2PI_USES_DUALS) || part->collectives->next != NULL);
+    const int mixes = uses == P2PI_USES_RULE && !part->comm.screening.gossip;
 
     if (part->comm.channel == NULL || (uses & P2PI_USES_SUMS) || mixes)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,
                     "method \"%s\" does not use sums of signals: with a channel use laser, zsgd, signum or another "
-                    "method over an all-reduce, or over neighbours dgd or gt",
+                    "method over an all-reduce, or over neighbours dgd",
                     part->setting.method);
 }
 

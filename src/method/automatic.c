@@ -20,6 +20,12 @@ p2pi_unwrap(p2p_text *text)
     text->s[len - 2] = '\0';
 }
 
+int
+p2pi_is_robust(const p2p_setting *at)
+{
+    return strcmp(at->aggregator, "mean") != 0;
+}
+
 double
 p2pi_omega(const p2p_compressor_constants *c)
 {
@@ -33,30 +39,27 @@ p2pi_delta(const p2p_compressor_constants *c)
 }
 
 p2p_status
-p2pi_loss_of(p2p_context *m, p2pi_loss *loss, double *delta)
+p2pi_loss_of(p2p_context *m, p2pi_tamed *out)
 {
     const double real = 8.0 * (double)p2p_dtype_size(m->setting->type);
     const p2p_compressor_constants *c;
-    double error;
     p2p_status st = p2p_constants(m, NULL, 0, &c, NULL);
 
-    *delta = 1;
-    *loss = P2PI_EXACT;
-    if (st != P2P_OK || (c->traits & P2P_LOSSLESS))
+    *out = (p2pi_tamed){ .loss = P2PI_EXACT, .delta = 1 };
+    if (st != P2P_OK || (c->traits & P2P_LOSSLESS) ||
+        ((c->traits & (P2P_UNBIASED | P2P_RANDOM)) && (st = p2p_constants(m, NULL, 0, &c, &out->error)) != P2P_OK))
         return st;
     if (c->traits & P2P_UNBIASED) {
-        if ((st = p2p_constants(m, NULL, 0, &c, &error)) != P2P_OK)
-            return st;
         /* An adaptive sparsifier makes the errors of the references equal in size, which is its worst case. */
-        *loss = error < 0.5 && !((c->traits & P2P_SPARSE) && c->omega >= 1) ? P2PI_GENTLE : P2PI_HARSH;
-        *delta = 1 / (1 + c->omega);
+        out->loss = out->error < 0.5 && !((c->traits & P2P_SPARSE) && c->omega >= 1) ? P2PI_GENTLE : P2PI_HARSH;
+        out->delta = 1 / (1 + c->omega);
         return P2P_OK;
     }
-    *delta = c->delta;
-    *loss = P2PI_CONTRACTIVE;
+    out->delta = c->delta;
+    out->loss = P2PI_CONTRACTIVE;
     if (!(c->traits & (P2P_SPARSE | P2P_RANDOM)) && c->bits_nominal <= (double)m->setting->dim + 2 * real)
-        *loss = P2PI_ONE_BIT;
-    if (!(*delta > 0))
+        out->loss = P2PI_ONE_BIT;
+    if (!(out->delta > 0))
         return p2p_fail(P2P_EINVAL, "gossip=auto: the compressor has no known contraction; give gossip");
     return P2P_OK;
 }
@@ -64,14 +67,19 @@ p2pi_loss_of(p2p_context *m, p2pi_loss *loss, double *delta)
 p2p_status
 p2pi_tame(p2p_context *m, p2pi_tamed *out)
 {
-    p2p_status st = p2pi_loss_of(m, &out->loss, &out->delta);
+    p2p_status st = p2pi_loss_of(m, out);
 
-    out->flags = 0;
     if (st == P2P_OK && out->loss == P2PI_HARSH) {
         out->flags = P2P_SCALED;
         out->loss = P2PI_CONTRACTIVE;
     }
     return st;
+}
+
+int
+p2pi_is_blind(const p2pi_tamed *c)
+{
+    return c->loss == P2PI_CONTRACTIVE && c->error > 0 && 1 - c->error < 1.25 * c->delta;
 }
 
 /* The errors of a linear map or of a common random support are correlated between the nodes, and add up. */
@@ -87,14 +95,33 @@ p2pi_independent_senders(const p2p_compressor_constants *c, double senders)
     return p2pi_omega(c) >= 1 && has_common_errors(c->traits) ? 1 : senders;
 }
 
-double
-p2pi_biased_gossip(p2p_context *m, p2pi_loss loss, double delta)
+/*
+ * The largest product of gossip and beta for which the variance of the disagreement stays bounded. A blind compressor
+ * updates the reference of an entry after T rounds, with E T = 1 / delta and E T^2 = (2 - delta) / delta^2. Meanwhile
+ * the disagreement is multiplied by 1 - gossip beta T. Above the limit, a run can look good until a long delay ruins
+ * it. A scaled compressor allows more if its variance is below its bound.
+ */
+static double
+mean_square_limit(const p2pi_tamed *c)
 {
-    const p2p_compressor_constants *c;
-    const int common =
-        loss > P2PI_GENTLE && p2p_constants(m, NULL, 0, &c, NULL) == P2P_OK && has_common_errors(c->traits);
+    if (!p2pi_is_blind(c))
+        return INFINITY;
+    return fmax(2 * c->delta / (2 - c->delta), c->flags & P2P_SCALED ? 2 / (1 + c->error) - c->delta : 0);
+}
 
-    return (common ? 0.25 : 1) * (loss == P2PI_ONE_BIT ? 0.4 : fmin(0.4, 2 * delta)) / fmax(1, m->setting->beta);
+void
+p2pi_biased_gossip(p2p_context *m, const p2pi_tamed *c, double *gossip)
+{
+    const double beta = fmax(1, m->setting->beta), limit = mean_square_limit(c);
+    double chosen = c->loss == P2PI_CONTRACTIVE ? fmin(0.4, 2 * c->delta) : 0.4;
+    const p2p_compressor_constants *all;
+
+    if (!p2p_is_auto(*gossip))
+        return;
+    if (c->loss > P2PI_GENTLE && p2p_constants(m, NULL, 0, &all, NULL) == P2P_OK && has_common_errors(all->traits))
+        chosen /= 4;
+    p2pi_if_auto(gossip, fmin(chosen, 0.7 * limit) / beta);
+    *gossip = fmin(*gossip, limit / beta);
 }
 
 p2p_status
@@ -106,7 +133,7 @@ p2pi_auto_gossip(p2p_context *m, p2pi_tamed *c, double *gossip)
     if (p2p_is_auto(*gossip)) {
         if ((st = p2pi_need_figures(m, "gossip")) != P2P_OK || (st = p2pi_tame(m, c)) != P2P_OK)
             return st;
-        p2pi_if_auto(gossip, p2pi_biased_gossip(m, c->loss, c->loss == P2PI_GENTLE ? 1 : c->delta));
+        p2pi_biased_gossip(m, c, gossip);
     }
     return p2pi_check_gossip(m, *gossip);
 }
@@ -118,6 +145,16 @@ p2pi_need_figures(const p2p_context *m, const char *parameter)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL, "method \"%s\": %s=auto needs the spectral gap of W, which was not measured; give %s",
                     m->setting->method, parameter, parameter);
+}
+
+p2p_status
+p2pi_need_all_samples(const p2p_context *m)
+{
+    if (m->setting->batch == 0)
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP,
+                    "method \"%s\" amplifies the noise of minibatches: batch %zu: expected 0; or use cold",
+                    m->setting->method, m->setting->batch);
 }
 
 p2p_status

@@ -14,19 +14,25 @@ typedef enum {
     P2PI_ONE_BIT      /* biased, one bit per entry: much better than its worst case */
 } p2pi_loss;
 
-/** Class of the swarm's compressor and its contraction delta; 1 for a lossless one. */
-p2p_status p2pi_loss_of(p2p_context *m, p2pi_loss *loss, double *delta);
-
-/** Compressor to use: the swarm's, but a P2PI_HARSH one in its scaled form, which is contractive. */
+/** The swarm's compressor, as a method uses it. */
 typedef struct {
     p2pi_loss loss;
-    double delta;
+    double delta;   /* contraction; 1 for a lossless one */
+    double error;   /* measured relative squared error before scaling; 0 for a deterministic one */
     unsigned flags; /* for p2p_open: P2P_SCALED or 0 */
 } p2pi_tamed;
 
+/** Describe the compressor as it is. */
+p2p_status p2pi_loss_of(p2p_context *m, p2pi_tamed *out);
+/** The same, but a P2PI_HARSH compressor is described in its scaled form, which is contractive. */
 p2p_status p2pi_tame(p2p_context *m, p2pi_tamed *out);
-/** Consensus step size min(0.4, 2 delta) / max(1, beta); 0.4 for one bit per entry; a quarter for linear maps. */
-double p2pi_biased_gossip(p2p_context *m, p2pi_loss loss, double delta);
+/** Returns 1 if the compressor does not prefer large entries, as randk. The lag of an entry then has no bound. */
+int p2pi_is_blind(const p2pi_tamed *c);
+/**
+ * If *gossip is auto, set it to min(0.4, 2 delta) / max(1, beta). Only P2PI_CONTRACTIVE has the term with delta. Linear
+ * maps get a quarter. For a blind compressor the result is stable in the mean square, also with a factor as in auto*2.
+ */
+void p2pi_biased_gossip(p2p_context *m, const p2pi_tamed *c, double *gossip);
 /**
  * Consensus step size of the methods without dual variables. If it is automatic, choose it for the tamed compressor;
  * else leave the compressor as it is. Then check it.
@@ -34,6 +40,8 @@ double p2pi_biased_gossip(p2p_context *m, p2pi_loss loss, double delta);
 p2p_status p2pi_auto_gossip(p2p_context *m, p2pi_tamed *c, double *gossip);
 /** P2P_EINVAL: spectral gap and beta of W are unknown, but an automatic parameter needs them. */
 p2p_status p2pi_need_figures(const p2p_context *m, const char *parameter);
+/** P2P_ENOTSUP: the swarm has minibatches. */
+p2p_status p2pi_need_all_samples(const p2p_context *m);
 /** P2P_EINVAL: gossip is above 1/beta. */
 p2p_status p2pi_check_gossip(const p2p_context *m, double gossip);
 
@@ -41,6 +49,8 @@ p2p_status p2pi_check_gossip(const p2p_context *m, double gossip);
 void p2pi_if_auto(double *value, double chosen);
 /** Remove parentheses that enclose the whole text. */
 void p2pi_unwrap(p2p_text *text);
+/** Returns 1 if the aggregator is not the mean. */
+int p2pi_is_robust(const p2p_setting *at);
 
 /** Constants omega and delta. For a lossless compressor they are 0 and 1. */
 double p2pi_omega(const p2p_compressor_constants *c);

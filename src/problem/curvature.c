@@ -106,6 +106,27 @@ p2p_problem_sample_smoothness(p2p_problem *self, double *each)
     return P2P_OK;
 }
 
+/* The paper takes the largest constant of a sample. Their weighted mean depends less on a single outlier. */
+p2p_status
+p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, double *smoothness)
+{
+    double *each, sum = 0, squares = 0;
+
+    if (batch == 0 || batch >= self->samples || self->vt == NULL || self->vt->sample_smoothness == NULL)
+        return P2P_OK;
+    if ((each = calloc(self->samples, sizeof *each)) == NULL)
+        return p2pi_fail_memory("problem", self->samples * sizeof *each);
+    self->vt->sample_smoothness(self, each);
+    for (size_t j = 0; j < self->samples; j++) {
+        sum += each[j];
+        squares += each[j] * each[j];
+    }
+    free(each);
+    if (sum > 0)
+        *smoothness += fmax(0, self->weight * squares / sum - *smoothness) / (double)batch;
+    return P2P_OK;
+}
+
 p2p_status
 p2p_problem_hvp(p2p_problem *self, p2p_view x, p2p_view v, p2p_vec h)
 {

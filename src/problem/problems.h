@@ -85,6 +85,11 @@ int p2pi_problem_is_built_in(const p2p_problem *self);
 
 /** After p2p_problem_constants: about the largest diagonal entry that a Hessian can have. L if it is unknown. */
 double p2pi_problem_diagonal(const p2p_problem *self);
+/**
+ * Raise *smoothness, which is L, to the expected smoothness of a minibatch of `batch` samples. It stays if the batch has
+ * all samples, or their constants are unknown. P2P_ENOMEM. Source: Gower et al., ICML 2019, arXiv:1901.09401.
+ */
+p2p_status p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, double *smoothness);
 /** For `constants` of a model whose Hessians are bounded by a multiple of A'A / rows, with this largest eigenvalue. */
 p2p_status p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double largest);
 

@@ -279,6 +279,16 @@ softmax_constants(p2p_problem *self, double *smoothness, double *convexity)
     return p2pi_problem_measure_diagonal(self, &a, largest);
 }
 
+static void
+softmax_sample_smoothness(p2p_problem *self, double *each)
+{
+    const softmax *s = self->state;
+    const p2pi_rows a = rows_with_ones(s);
+
+    for (size_t j = 0; j < self->samples; j++)
+        each[j] = 0.5 * p2pi_rows_square(&a, j) + s->param.lambda;
+}
+
 static double
 softmax_accuracy(p2p_problem *self, const double *x)
 {
@@ -342,5 +352,6 @@ const p2pi_problem_vt p2pi_problem_softmax = {
     .hessian = softmax_hessian,
     .least_hessian = softmax_least_hessian,
     .constants = softmax_constants,
+    .sample_smoothness = softmax_sample_smoothness,
     .accuracy = softmax_accuracy,
 };

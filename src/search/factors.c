@@ -98,7 +98,9 @@ p2pi_factors_scope(const p2pi_engine_config *config, p2pi_scope *out)
     unknowns u;
     const p2p_status st = find_unknowns(config, &u);
 
-    *out = (p2pi_scope){ u.count, u.count > 0 && speed_is_predictable(config, u.values) };
+    *out = (p2pi_scope){ u.count, u.count > 0 && speed_is_predictable(config, u.values), 0 };
+    for (size_t i = 1; i < u.count; i++)
+        out->gossips |= strcmp(u.option[i]->key, "gossip") == 0;
     free(u.values);
     return st;
 }

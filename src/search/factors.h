@@ -19,6 +19,7 @@ typedef struct {
 typedef struct {
     size_t count;  /* of the factors; 0: the surrogate says nothing about this swarm */
     int for_speed; /* 1: it predicts the speed. 0: it only shows that a step size is unstable */
+    int gossips;   /* a factor other than the first belongs to the consensus step size */
 } p2pi_scope;
 
 /** The scope is equal at all nodes. */

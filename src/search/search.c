@@ -7,19 +7,28 @@
 /* Relative gains of speed that justify a move, and a departure from the formulas. */
 static const double move_gain = 0.07, total_gain = 0.2;
 
-enum { HALVINGS_MAX = 10 };
+enum { HALVINGS_MAX = 10, GAIN_HALVINGS_MAX = 4 };
 
 typedef struct {
     p2pi_trials trials;
     p2pi_scope scope;
+    p2pi_factors safe; /* those of the formulas, with stable gossip */
     p2pi_factors best;
     double speed; /* with `best` */
+    int hopeless; /* every step size has diverged */
 } search;
 
 static int
 exceeds(double speed, double other, double gain)
 {
     return speed > other * (other > 0 ? 1 + gain : 1 - gain);
+}
+
+static int
+allows(search *self, const p2pi_factors *next, size_t i, double speed)
+{
+    return next->of[i] <= self->safe.of[i] || (p2pi_trials_allow(&self->trials, next, i, speed) &&
+                                               (!self->scope.gossips || p2pi_trials_endure(&self->trials, next)));
 }
 
 /* Multiply the step size by `step` and factor i by `other`, as long as this helps. Returns 1 if it has helped. */
@@ -33,8 +42,7 @@ walk(search *self, double step, size_t i, double other)
         next.of[0] *= step;
         next.of[i] *= other;
         speed = p2pi_trials_speed(&self->trials, &next);
-        if (!exceeds(speed, self->speed, move_gain) ||
-            (other > 1 && next.of[i] > 1 && !p2pi_trials_allow(&self->trials, &next, i, speed)))
+        if (!exceeds(speed, self->speed, move_gain) || (other > 1 && !allows(self, &next, i, speed)))
             return moved;
         self->best = next;
         self->speed = speed;
@@ -99,37 +107,61 @@ find_faster(search *self)
 static int
 find_stable(search *self)
 {
-    self->best = P2PI_FORMULAS;
+    self->best = self->safe;
     for (int halvings = 0; halvings <= HALVINGS_MAX; halvings++) {
-        const int stable = p2pi_trials_are_stable(&self->trials, &self->best);
+        const p2pi_outcome outcome = p2pi_trials_outcome(&self->trials, &self->best);
 
         self->best.of[0] /= 2;
-        if (stable)
+        self->hopeless = outcome == P2PI_DIVERGES;
+        if (outcome == P2PI_CONVERGES)
             return halvings > 0;
     }
     return 0;
 }
 
-static int
+/* No step size helps if the gossip is unstable. If no smaller values help either, the formulas stay. */
+static p2pi_factors
+stable_gossip(search *self)
+{
+    p2pi_factors factors = P2PI_FORMULAS;
+
+    for (int halvings = 0; self->scope.gossips && halvings <= GAIN_HALVINGS_MAX; halvings++) {
+        if (p2pi_trials_endure(&self->trials, &factors))
+            return factors;
+        for (size_t i = 1; i < self->scope.count; i++)
+            factors.of[i] /= 2;
+    }
+    return P2PI_FORMULAS;
+}
+
+static p2pi_factors
 find(search *self)
 {
-    return (self->scope.for_speed && p2pi_trials_can_compare(&self->trials) && find_faster(self)) ||
-           (p2pi_trials_can_guard(&self->trials) && find_stable(self));
+    self->best = self->safe = stable_gossip(self);
+    if ((self->scope.for_speed && p2pi_trials_can_compare(&self->trials) && find_faster(self)) ||
+        (p2pi_trials_can_guard(&self->trials) && find_stable(self)))
+        return self->best;
+    return self->safe;
 }
 
 p2p_status
 p2pi_search(const p2pi_engine_config *config, double diagonal, p2pi_factors *out)
 {
-    search self = { .best = P2PI_FORMULAS };
-    const p2p_status st = p2pi_factors_scope(config, &self.scope);
+    search self = { .speed = 0 };
+    p2p_status st = p2pi_factors_scope(config, &self.scope);
     unsigned before;
 
     *out = P2PI_FORMULAS;
     if (st != P2P_OK || self.scope.count == 0)
         return st;
     before = p2pi_flush_enter();
-    if (p2pi_trials_open(&self.trials, config, diagonal) && find(&self))
-        *out = self.best;
+    if (p2pi_trials_open(&self.trials, config, diagonal))
+        *out = find(&self);
     p2pi_flush_leave(before);
-    return p2pi_trials_close(&self.trials);
+    if ((st = p2pi_trials_close(&self.trials)) != P2P_OK || !self.hopeless)
+        return st;
+    return p2p_fail(P2P_ENOTSUP,
+                    "method \"%s\" with compressor \"%s\" diverges on a test problem with every step size; use "
+                    "automatic options or a compressor with a smaller error, or give a step",
+                    config->table->entry.name, config->compressor);
 }

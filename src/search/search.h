@@ -14,7 +14,7 @@
  * @param config   of the engine, with figures and with the agreed L and mu.
  * @param diagonal maximum of p2pi_problem_diagonal over the nodes.
  * @param out      P2PI_FORMULAS if the search does not apply, costs too much, or finds nothing clearly better.
- * @return P2P_OK; P2P_ENOMEM; the error of a wrong option.
+ * @return P2P_OK; P2P_ENOMEM; P2P_ENOTSUP if the method diverges with every step size; the error of a wrong option.
  */
 p2p_status p2pi_search(const p2pi_engine_config *config, double diagonal, p2pi_factors *out);
 

@@ -7,8 +7,9 @@ enum {
     COMPRESSED_DIM = 100, /* its least dimension otherwise, of which 1 % is an entry */
     DIM_MAX = 50000,      /* of a compressed vector: each trial makes one engine of this size */
     ROUNDS_MIN = 48,
-    TRIALS_MIN = 6, /* a comparison needs the budget for so many trials */
-    HARD_LENGTH = 3 /* of a hard trial, as a multiple of the other ones */
+    TRIALS_MIN = 6,  /* a comparison needs the budget for so many trials */
+    HARD_LENGTH = 3, /* of a hard trial, as a multiple of the other ones */
+    LONG_ROUNDS = 2000
 };
 
 /* Returns 1 if st is P2P_OK. A method may refuse a surrogate or its parameters, which is no failure of the search. */
@@ -180,16 +181,23 @@ p2pi_trials_speed(p2pi_trials *self, const p2pi_factors *factors)
     return speed_on(self, &self->small.shape, factors, rounds_for(&self->small, self->small.delay), &self->budget);
 }
 
-/* curvature: factor of L. Nodes that are almost equal make the same compression errors, which then add up. */
-static double
-hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, int one_block)
+/* curvature: factor of L */
+static p2pi_surrogate_config
+bent(p2pi_surrogate_config shape, double curvature)
 {
-    p2pi_surrogate_config shape = self->small.shape;
-    double budget = budget_of(&self->small);
-
     shape.smoothness *= curvature;
     shape.diagonal *= curvature;
     shape.convexity = fmin(shape.convexity, shape.smoothness);
+    return shape;
+}
+
+/* Nodes that are almost equal make the same compression errors, which then add up. */
+static double
+hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, int one_block)
+{
+    p2pi_surrogate_config shape = bent(self->small.shape, curvature);
+    double budget = budget_of(&self->small);
+
     shape.one_block = one_block;
     shape.spread = one_block ? 1e-3 : shape.spread;
     shape.seed = one_block ? 2 : 1;
@@ -226,6 +234,36 @@ p2pi_trials_confirm(p2pi_trials *self, const p2pi_factors *factors, double speed
 
 /* ---- stability */
 
+/* The time -1 corresponds to an error of up to e^2 times the initial one. A trial that is too long shows nothing. */
+static p2pi_outcome
+outcome_on(p2pi_trials *self, const p2pi_surrogate_config *shape, const p2pi_factors *factors, double rounds)
+{
+    double budget = 4 * budget_of(&self->small); /* a round may have several gradients and vectors */
+    const double time = rounds * speed_on(self, shape, factors, rounds, &budget);
+
+    return time > 0 || budget < 0 ? P2PI_CONVERGES : time > -1 ? P2PI_STALLS : P2PI_DIVERGES;
+}
+
+/*
+ * Along a flat direction, only the gossip damps the errors of the compressor. An instability can grow for thousands of
+ * rounds, so the trial is long, and its factors have a margin. An error that stays near its initial value is no failure.
+ */
+int
+p2pi_trials_endure(p2pi_trials *self, const p2pi_factors *factors)
+{
+    const p2pi_miniature *m = &self->small;
+    const p2pi_surrogate_config flat = bent(m->shape, fmax(1e-3, m->shape.convexity / m->shape.smoothness));
+    const double rounds = fmin(LONG_ROUNDS, affordable_rounds(m) / 2);
+    p2pi_factors larger = *factors;
+    p2pi_parameters p;
+
+    if (m->lag < 1.1 || rounds < rounds_for(m, m->lag / 8))
+        return 1;
+    for (size_t i = 1; i < P2PI_FACTORS_MAX; i++)
+        larger.of[i] *= 1.25;
+    return outcome_on(self, &flat, parameters_of(self, &larger, &p) ? &larger : factors, rounds) != P2PI_DIVERGES;
+}
+
 /* A step size that does not follow from L, as that of Adam, depends on the scale of x, which is unknown. */
 static int
 step_follows_curvature(p2pi_trials *self)
@@ -253,13 +291,12 @@ p2pi_trials_can_guard(p2pi_trials *self)
  * The error floor of an inexact method grows with the spread. Shards of a data set usually have related optima. Other
  * problems may have independent ones.
  */
-int
-p2pi_trials_are_stable(p2pi_trials *self, const p2pi_factors *factors)
+p2pi_outcome
+p2pi_trials_outcome(p2pi_trials *self, const p2pi_factors *factors)
 {
     p2pi_surrogate_config shape = self->small.shape;
     const double rounds = fmin(rounds_for(&self->small, self->small.lag), affordable_rounds(&self->small));
-    double budget = 4 * budget_of(&self->small); /* a round may have several gradients and vectors */
 
     shape.spread = p2p_problem_samples(self->small.config.problem) > 1 ? 1 : fmin(3, sqrt((double)shape.nodes));
-    return speed_on(self, &shape, factors, rounds, &budget) > 0 || budget < 0;
+    return outcome_on(self, &shape, factors, rounds);
 }

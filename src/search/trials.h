@@ -6,6 +6,9 @@
 
 enum { P2PI_TRIALS_MAX = 64 };
 
+/** A trial ends below its initial error, near it, or far above it. */
+typedef enum { P2PI_CONVERGES, P2PI_STALLS, P2PI_DIVERGES } p2pi_outcome;
+
 typedef struct {
     p2pi_miniature small;            /* runs the trials */
     p2pi_miniature whole;            /* computes their parameters, if these depend on the dimension; else closed */
@@ -35,9 +38,11 @@ int p2pi_trials_allow(p2pi_trials *self, const p2pi_factors *factors, size_t i, 
  */
 int p2pi_trials_confirm(p2pi_trials *self, const p2pi_factors *factors, double speed);
 
-/** Returns 1 if compression can make the step size unstable, and p2pi_trials_are_stable can show this. */
+/** Returns 0 if a long trial on a flat problem shows that the compressed gossip is unstable. */
+int p2pi_trials_endure(p2pi_trials *self, const p2pi_factors *factors);
+/** Returns 1 if compression can make the step size unstable, and p2pi_trials_outcome can show this. */
 int p2pi_trials_can_guard(p2pi_trials *self);
-/** Returns 1 if a long trial ends below its initial error. */
-int p2pi_trials_are_stable(p2pi_trials *self, const p2pi_factors *factors);
+/** Run a long trial. */
+p2pi_outcome p2pi_trials_outcome(p2pi_trials *self, const p2pi_factors *factors);
 
 #endif

@@ -82,6 +82,9 @@ seg_start(void *instance, p2p_context *m)
     self->has_step2 = !p2p_is_auto(self->step2);
     if (!self->has_step2)
         self->step2 = m->step;
+    else if (self->step2 > m->step && self->step2 * m->setting->smoothness >= 1)
+        p2p_warn(m, "method \"%s\": step2=%g is not below 1/L = %g: expect divergence", m->setting->method,
+                 self->step2, 1 / m->setting->smoothness);
     return st;
 }
 

@@ -24,7 +24,6 @@
 #include "method/restart.h"
 
 #include <math.h>
-#include <string.h>
 
 typedef struct {
     p2p_method_options common;
@@ -47,7 +46,8 @@ is_biased(p2pi_loss loss)
 /*
  * The step size in units of 1 / L. With a biased compressor, coordinates of large curvature h contract at
  * 1 - dual gap / (gossip gap + step h), and flat ones at 1 - step mu. The square root balances the two rates. Other
- * compressors allow 2 / (L + mu) with a margin, but the noise of minibatches grows with the step size.
+ * compressors allow 2 / (L + mu) with a margin, but the noise of minibatches grows with the step size. With a
+ * robust aggregator, the L of a node can exceed the agreed one.
  */
 static double
 step_factor(const cold *self, const p2p_setting *at, p2pi_loss loss)
@@ -56,7 +56,7 @@ step_factor(const cold *self, const p2p_setting *at, p2pi_loss loss)
 
     if (is_biased(loss))
         return mu > 0 ? fmin(1, fmax(0.1, sqrt(self->dual * at->gap * L / mu))) : 1;
-    return at->batch == 0 && L > 0 ? fmin(1.9, 2 / (1 + mu / L)) : 1;
+    return at->batch == 0 && L > 0 && !p2pi_is_robust(at) ? fmin(1.9, 2 / (1 + mu / L)) : 1;
 }
 
 /* The optimistic operator halves the stable step size, and compression reduces it further. */
@@ -68,30 +68,30 @@ game_step_factor(const p2p_setting *at, p2pi_loss loss)
     return loss == P2PI_EXACT ? 0.4 : 0.1;
 }
 
-/* If a compressor does not prefer large entries, as randk, the lag of an entry has no bound. */
-static int
-is_blind(p2pi_loss loss, double delta, double error)
+/*
+ * With one bit per entry, a single large entry lags by 1 / delta rounds. It oscillates more and more if dual / gossip
+ * exceeds about 2 delta, unless its curvature damps it. The search does not see this, so the ratio has a limit.
+ */
+static void
+choose_dual(cold *self, const p2p_setting *at, const p2pi_tamed *c)
 {
-    return loss == P2PI_CONTRACTIVE && error > 0 && 1 - error < 1.25 * delta;
-}
+    const double limit = fmax(2 * c->delta, at->smoothness > 0 ? at->convexity / at->smoothness / 2 : 0);
 
-/* dual / gossip */
-static double
-damping(p2pi_loss loss, double delta, double error)
-{
-    if (loss == P2PI_CONTRACTIVE)
-        return is_blind(loss, delta, error) ? delta * delta : fmax(delta, 0.02);
-    return loss == P2PI_ONE_BIT ? 0.04 : 1;
+    if (c->loss == P2PI_CONTRACTIVE)
+        p2pi_if_auto(&self->dual, (p2pi_is_blind(c) ? c->delta * c->delta : fmax(c->delta, 0.02)) * self->gossip);
+    else if (c->loss == P2PI_ONE_BIT && p2p_is_auto(self->dual))
+        self->dual = fmin(p2p_auto_factor(self->dual) * fmin(0.04, 0.625 * limit), limit) * self->gossip;
+    p2pi_if_auto(&self->dual, self->gossip);
 }
 
 /* No curvature damps the noise of a compressor in a game, so the gains are smaller. */
 static void
-choose_game_gains(cold *self, const p2p_context *m, const p2pi_tamed *c, double error)
+choose_game_gains(cold *self, const p2p_context *m, const p2pi_tamed *c)
 {
-    if ((c->flags & P2P_SCALED) || is_blind(c->loss, c->delta, error)) {
+    if ((c->flags & P2P_SCALED) || p2pi_is_blind(c)) {
         p2pi_if_auto(&self->gossip, 0.2 * c->delta / fmax(1, m->setting->beta));
         p2pi_if_auto(&self->dual, 0.1 * self->gossip);
-    } else if (c->loss == P2PI_GENTLE && error > 0.2)
+    } else if (c->loss == P2PI_GENTLE && c->error > 0.2)
         p2pi_if_auto(&self->gossip, 0.2);
 }
 
@@ -99,22 +99,17 @@ static p2p_status
 choose_gains(cold *self, p2p_context *m, p2pi_tamed *c, int game)
 {
     const int automatic = p2p_is_auto(self->gossip);
-    const p2p_compressor_constants *constants;
-    double error = 0; /* measured relative variance */
     p2p_status st;
 
-    c->flags = 0;
     if ((automatic && (st = p2pi_need_figures(m, "gossip")) != P2P_OK) ||
-        (st = p2p_constants(m, NULL, 0, &constants, NULL)) != P2P_OK ||
-        ((constants->traits & P2P_RANDOM) && (st = p2p_constants(m, NULL, 0, &constants, &error)) != P2P_OK) ||
-        (st = automatic ? p2pi_tame(m, c) : p2pi_loss_of(m, &c->loss, &c->delta)) != P2P_OK)
+        (st = automatic ? p2pi_tame(m, c) : p2pi_loss_of(m, c)) != P2P_OK)
         return st;
     if (game)
-        choose_game_gains(self, m, c, error);
+        choose_game_gains(self, m, c);
     if (is_biased(c->loss))
-        p2pi_if_auto(&self->gossip, p2pi_biased_gossip(m, c->loss, c->delta));
-    p2pi_if_auto(&self->gossip, error > 1.0 / 3 ? 0.2 : 0.5);
-    p2pi_if_auto(&self->dual, damping(c->loss, c->delta, error) * self->gossip);
+        p2pi_biased_gossip(m, c, &self->gossip);
+    p2pi_if_auto(&self->gossip, c->error > 1.0 / 3 ? 0.2 : 0.5);
+    choose_dual(self, m->setting, c);
     return P2P_OK;
 }
 
@@ -124,7 +119,7 @@ choose_decay(cold *self, p2p_context *m)
     const double mu = m->setting->convexity;
 
     /* With a robust aggregator, nodes may have different L and mu. They need the same decay, and adapt their ranges. */
-    if (strcmp(m->setting->aggregator, "mean") != 0) {
+    if (p2pi_is_robust(m->setting)) {
         self->decay = 0.99;
         return P2P_OK;
     }

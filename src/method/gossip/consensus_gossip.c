@@ -38,8 +38,6 @@ make_state(consensus *self, p2p_context *m, unsigned flags)
 static p2p_status
 choose_gossip(consensus *self, p2p_context *m, p2pi_tamed *c)
 {
-    const p2p_compressor_constants *used;
-    char scaled[2 * P2P_TEXT_MAX];
     p2p_status st = p2pi_tame(m, c);
 
     if (st != P2P_OK || c->loss == P2PI_EXACT || c->loss == P2PI_GENTLE) {
@@ -47,10 +45,7 @@ choose_gossip(consensus *self, p2p_context *m, p2pi_tamed *c)
                      c->loss == P2PI_EXACT && m->setting->beta > 0 ? fmin(1, 1 / m->setting->beta) : 0.5);
         return st;
     }
-    snprintf(scaled, sizeof scaled, "scaled(%s)", m->setting->compressor);
-    if ((st = p2p_constants(m, c->flags & P2P_SCALED ? scaled : NULL, 0, &used, NULL)) != P2P_OK)
-        return st;
-    p2pi_if_auto(&self->gossip, p2pi_biased_gossip(m, c->loss, used->delta));
+    p2pi_biased_gossip(m, c, &self->gossip);
     return p2pi_need_figures(m, "gossip");
 }
 

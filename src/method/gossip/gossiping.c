@@ -13,16 +13,6 @@ p2pi_open_references(p2p_context *m, const char *name, double rate, unsigned fla
     return p2p_open(m, out, &config);
 }
 
-p2p_status
-p2pi_need_all_samples(const p2p_context *m)
-{
-    if (m->setting->batch == 0)
-        return P2P_OK;
-    return p2p_fail(P2P_ENOTSUP,
-                    "method \"%s\" amplifies the noise of minibatches: batch %zu: expected 0; or use cold",
-                    m->setting->method, m->setting->batch);
-}
-
 p2p_view
 p2pi_at_new_x(void *self, p2p_context *m)
 {

@@ -10,8 +10,6 @@ p2p_status p2pi_open_references(p2p_context *m, const char *name, double rate, u
 /** x -= gossip sum_j w_ij (e_i - e_j). */
 p2p_status p2pi_consensus_step(p2p_context *m, p2p_collective *e, double gossip);
 
-/** P2P_ENOTSUP: the swarm has minibatches. */
-p2p_status p2pi_need_all_samples(const p2p_context *m);
 /** Point function for the gradient at x_{k+1}, with the minibatch of the next round. */
 p2p_view p2pi_at_new_x(void *self, p2p_context *m);
 /** Returns step_k / step_{k-1}. */

@@ -30,14 +30,13 @@ typedef struct {
 static p2p_status
 unbiased_gains(lead *self, p2p_context *m)
 {
-    p2pi_loss loss;
-    double delta;
-    p2p_status st = p2pi_loss_of(m, &loss, &delta);
+    p2pi_tamed c;
+    p2p_status st = p2pi_loss_of(m, &c);
 
     if (st != P2P_OK)
         return st;
-    p2pi_if_auto(&self->gossip, loss == P2PI_HARSH ? 0.5 * delta * delta : 1);
-    p2pi_if_auto(&self->alpha, fmin(0.5, loss == P2PI_HARSH ? delta : fmax(0.2, delta)));
+    p2pi_if_auto(&self->gossip, c.loss == P2PI_HARSH ? 0.5 * c.delta * c.delta : 1);
+    p2pi_if_auto(&self->alpha, fmin(0.5, c.loss == P2PI_HARSH ? c.delta : fmax(0.2, c.delta)));
     return P2P_OK;
 }
 

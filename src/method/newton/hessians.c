@@ -83,7 +83,7 @@ p2pi_hessians_start(p2pi_newton *self, p2p_context *m, size_t numbers)
 
     self->base.rate = 1;
     p2pi_if_auto(&self->mu, m->setting->convexity);
-    if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK ||
+    if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK || (st = p2pi_need_all_samples(m)) != P2P_OK ||
         (st = open_collectives(self, m, packed, numbers)) != P2P_OK ||
         (st = allocate(self, m, packed, numbers)) != P2P_OK)
         return st;

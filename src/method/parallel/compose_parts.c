@@ -77,13 +77,20 @@ variance_of(p2p_context *m, const char *spec, int by_layers, const p2p_compresso
     return p2p_constants(m, spec, 0, &measured, &error) == P2P_OK ? error : 0;
 }
 
+/* A compressor without constants has an unknown variance. */
+static int
+may_amplify(const p2p_compressor_constants *c)
+{
+    return c->variance >= 1 || (isnan(c->variance) && !(c->traits & (P2P_CONTRACTIVE | P2P_STATEFUL)));
+}
+
 /* The stored error grows from a variance of 1 on. The limit has a margin. */
 p2p_status
 p2pi_check_feedback(p2p_context *m, const char *spec, int by_layers)
 {
     const p2p_compressor_constants *c;
     const double error = variance_of(m, spec, by_layers, &c);
-    const int grows = error >= 0.8 && ((c->traits & P2P_UNBIASED) || (error >= 1 && c->variance >= 1));
+    const int grows = error >= 0.8 && ((c->traits & P2P_UNBIASED) || (error >= 1 && may_amplify(c)));
 
     if (strncmp(spec, "ef14(", 5) != 0 && !grows)
         return P2P_OK;

@@ -17,30 +17,52 @@
 
 enum { PASSES_MAX = 6 };
 
+/* The uplink or the downlink. */
+typedef struct {
+    int biased;
+    double pass_factor, sum_factor; /* both are 1 for a biased compressor */
+    p2p_collective *pass[PASSES_MAX];
+    p2p_vec e;
+} direction;
+
 typedef struct {
     p2pi_compose base;
     int64_t passes;
     double momentum;
-    int biased;
-    double pass_factor, sum_factor; /* both are 1 for a biased compressor */
-    p2p_collective *up[PASSES_MAX], *down[PASSES_MAX];
-    p2p_vec e, e_down, q, sum; /* y is base.w */
+    direction up, down;
+    p2p_vec q, sum; /* y is base.w */
 } neolithic;
+
+static p2p_status
+open_passes(direction *d, p2p_context *m, p2p_collective_config config, int64_t passes)
+{
+    const p2p_compressor_constants *c;
+    p2p_status st = p2p_constants(m, config.compressor, 0, &c, NULL);
+    double omega;
+
+    if (st != P2P_OK)
+        return st;
+    d->biased = !(c->traits & P2P_UNBIASED);
+    omega = d->biased ? 0 : p2pi_omega(c);
+    d->pass_factor = 1 / (1 + omega);
+    d->sum_factor = omega > 0 ? d->pass_factor / (1 - pow(omega / (1 + omega), (double)passes)) : 1;
+    for (config.stream = 1; config.stream <= passes && st == P2P_OK; config.stream++)
+        st = p2p_open(m, &d->pass[config.stream - 1], &config);
+    return st;
+}
 
 static p2p_status
 open_links(void *instance, p2p_context *m)
 {
     neolithic *self = instance;
-    p2p_collective_config up = { .route = P2P_GATHER };
-    p2p_collective_config down = { .route = P2P_BROADCAST, .compressor = p2pi_down_spec(&self->base, m) };
-    p2p_status st = P2P_OK;
+    const p2p_collective_config up = { .route = P2P_GATHER };
+    const p2p_collective_config down = { .route = P2P_BROADCAST, .compressor = p2pi_down_spec(&self->base, m) };
+    p2p_status st;
 
-    for (up.stream = 1; up.stream <= self->passes && st == P2P_OK; up.stream++)
-        st = p2p_open(m, &self->up[up.stream - 1], &up);
-    for (down.stream = 1; down.stream <= self->passes && st == P2P_OK; down.stream++)
-        st = p2p_open(m, &self->down[down.stream - 1], &down);
-    if (st != P2P_OK || (st = p2p_vector(m, "e", P2P_OWN, 0, &self->e)) != P2P_OK ||
-        (st = p2p_vector(m, "e-down", P2P_COMMON, 0, &self->e_down)) != P2P_OK ||
+    if ((st = open_passes(&self->up, m, up, self->passes)) != P2P_OK ||
+        (st = open_passes(&self->down, m, down, self->passes)) != P2P_OK ||
+        (st = p2p_vector(m, "e", P2P_OWN, 0, &self->up.e)) != P2P_OK ||
+        (st = p2p_vector(m, "e-down", P2P_COMMON, 0, &self->down.e)) != P2P_OK ||
         (st = p2pi_copy_of_x(m, "y", P2P_COMMON, &self->base.w)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q)) != P2P_OK)
         return st;
@@ -49,33 +71,34 @@ open_links(void *instance, p2p_context *m)
 
 /* Send v + e and update e. v is overwritten. */
 static p2p_status
-send_passes(neolithic *self, p2p_context *m, p2p_collective **c, p2p_vec v, p2p_vec e)
+send_passes(neolithic *self, p2p_context *m, const direction *d, p2p_vec v)
 {
     p2p_status st;
 
-    p2p_vec_axpy(v, 1, p2p_view_of(e));
-    if (self->biased)
-        p2p_vec_copy(e, p2p_view_of(v));
+    p2p_vec_axpy(v, 1, p2p_view_of(d->e));
+    if (d->biased)
+        p2p_vec_copy(d->e, p2p_view_of(v));
     p2p_vec_zero(self->sum);
     for (int64_t r = 0; r < self->passes; r++) {
-        if ((st = p2p_send(m, c[r], p2p_view_of(v))) != P2P_OK || (st = p2p_sent(m, c[r], self->q)) != P2P_OK)
+        if ((st = p2p_send(m, d->pass[r], p2p_view_of(v))) != P2P_OK ||
+            (st = p2p_sent(m, d->pass[r], self->q)) != P2P_OK)
             return st;
-        p2p_vec_axpy(v, -self->pass_factor, p2p_view_of(self->q));
+        p2p_vec_axpy(v, -d->pass_factor, p2p_view_of(self->q));
         p2p_vec_axpy(self->sum, 1, p2p_view_of(self->q));
     }
-    if (self->biased)
-        p2p_vec_axpy(e, -1, p2p_view_of(self->sum));
+    if (d->biased)
+        p2p_vec_axpy(d->e, -1, p2p_view_of(self->sum));
     return P2P_OK;
 }
 
 /* out = factor times the sum of the passes. */
 static p2p_status
-receive_passes(neolithic *self, p2p_context *m, p2p_collective **c, double factor)
+receive_passes(neolithic *self, p2p_context *m, const direction *d, double factor)
 {
     p2p_status st = P2P_OK;
 
     p2p_vec_zero(self->base.out);
-    for (int64_t r = 0; r < self->passes && (st = p2p_receive(m, c[r], self->q)) == P2P_OK; r++)
+    for (int64_t r = 0; r < self->passes && (st = p2p_receive(m, d->pass[r], self->q)) == P2P_OK; r++)
         p2p_vec_axpy(self->base.out, factor, p2p_view_of(self->q));
     return st;
 }
@@ -85,7 +108,7 @@ send_up(void *instance, p2p_context *m)
 {
     neolithic *self = instance;
 
-    return send_passes(self, m, self->up, m->g, self->e);
+    return send_passes(self, m, &self->up, m->g);
 }
 
 static p2p_status
@@ -93,7 +116,7 @@ receive_up(void *instance, p2p_context *m)
 {
     neolithic *self = instance;
 
-    return m->root ? receive_passes(self, m, self->up, self->sum_factor) : P2P_OK;
+    return m->root ? receive_passes(self, m, &self->up, self->up.sum_factor) : P2P_OK;
 }
 
 static p2p_status
@@ -103,9 +126,9 @@ send_down(void *instance, p2p_context *m)
     p2p_status st = P2P_OK;
 
     if (m->root)
-        return send_passes(self, m, self->down, self->base.out, self->e_down);
+        return send_passes(self, m, &self->down, self->base.out);
     for (int64_t r = 0; r < self->passes && st == P2P_OK; r++)
-        st = p2p_send(m, self->down[r], p2p_nothing);
+        st = p2p_send(m, self->down.pass[r], p2p_nothing);
     return st;
 }
 
@@ -114,11 +137,11 @@ receive_down(void *instance, p2p_context *m)
 {
     neolithic *self = instance;
     const p2p_vec y = self->base.w, next = self->q;
-    const p2p_status st = receive_passes(self, m, self->down, 1);
+    const p2p_status st = receive_passes(self, m, &self->down, 1);
 
     if (st != P2P_OK)
         return st;
-    p2p_vec_combine(next, 1, p2p_view_of(y), -m->step * self->sum_factor, p2p_view_of(self->base.out));
+    p2p_vec_combine(next, 1, p2p_view_of(y), -m->step * self->down.sum_factor, p2p_view_of(self->base.out));
     p2p_vec_combine(y, 1 + self->momentum, p2p_view_of(next), -self->momentum, p2p_view_of(m->x));
     p2p_vec_copy(m->x, p2p_view_of(next));
     return P2P_OK;
@@ -131,12 +154,9 @@ static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {
     neolithic *self = instance;
-    const double omega = c->traits & P2P_UNBIASED ? p2pi_omega(c) : 0;
     const double s = sqrt(p2pi_step_ahead(&self->base, at, 0.25) * at->convexity);
 
-    self->biased = !(c->traits & P2P_UNBIASED);
-    self->pass_factor = 1 / (1 + omega);
-    self->sum_factor = omega > 0 ? self->pass_factor / (1 - pow(omega / (1 + omega), (double)self->passes)) : 1;
+    (void)c;
     p2pi_if_auto(&self->momentum, at->convexity > 0 && at->smoothness > 0 ? (1 - s) / (1 + s) : 0);
     return 0.25;
 }

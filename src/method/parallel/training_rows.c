@@ -74,7 +74,7 @@ choose_nesterov(void *instance, const p2p_setting *at, const p2p_compressor_cons
     p2pi_compose *self = instance;
     const int lossless =
         (c->traits & P2P_LOSSLESS) && strcmp(self->up_spec.s, "identity") == 0 && p2pi_down_is_exact(self);
-    const int exact = lossless && at->batch == 0 && strcmp(at->aggregator, "mean") == 0;
+    const int exact = lossless && at->batch == 0 && !p2pi_is_robust(at);
 
     return p2pi_optimiser_auto_beta(&self->optimiser_options, at, exact && p2p_is_auto(self->common.step));
 }

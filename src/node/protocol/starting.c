@@ -214,11 +214,22 @@ add_factors(const p2pi_machine *self, double *constants)
 
 /* ---- the numbers of this node */
 
+/* The steps follow the gradients of minibatches, which are steeper than that of all samples. */
+static p2p_status
+curvature_of(const p2pi_machine *self, double *smoothness, double *convexity)
+{
+    const p2p_status st = p2p_problem_constants(self->given.problem, smoothness, convexity);
+
+    return st == P2P_OK
+               ? p2pi_problem_batch_smoothness(self->given.problem, (size_t)self->node.values->batch, smoothness)
+               : st;
+}
+
 static p2p_status
 own_constants(p2pi_machine *self, p2pi_numbers *out)
 {
     double smoothness = 0, convexity = 0;
-    const p2p_status st = p2p_problem_constants(self->given.problem, &smoothness, &convexity);
+    const p2p_status st = curvature_of(self, &smoothness, &convexity);
 
     *out = (p2pi_numbers){ P2PI_AGREED_DIGEST, { smoothness, -convexity, smoothness > 0 ? 0 : 1 } };
     out->values[P2PI_AGREED_DIAGONAL] = p2pi_problem_diagonal(self->given.problem);
@@ -240,7 +251,7 @@ make_stable_engine(p2pi_machine *self)
     p2p_status st = make_engine(self, constants.values);
 
     if (st != P2P_OK || self->node.tolerated == 0 || p2pi_engine_traits_of(self->engine)->common ||
-        (st = p2p_problem_constants(self->given.problem, &smoothness, &convexity)) != P2P_OK ||
+        (st = curvature_of(self, &smoothness, &convexity)) != P2P_OK ||
         smoothness <= 1.5 * constants.values[P2PI_AGREED_L])
         return st;
     p2pi_node_log(
