@@ -31,8 +31,14 @@ static p2p_status
 permk_open(p2pi_sparsifier *self)
 {
     size_t d = self->shape.dim, n = self->shape.nodes;
+    const permk_param *o = self->param;
     parts *w = self->work;
 
+    if (o->part == RANK && d < n)
+        return p2p_fail(
+            P2P_EINVAL,
+            "compressor \"permk\": part=rank: with %zu entries, some of the %zu nodes never send; use part=drawn", d,
+            n);
     w->order = p2pi_arena_array(self->arena, d, sizeof *w->order);
     w->owner = p2pi_arena_array(self->arena, n, sizeof *w->owner);
     self->least = d / n;
