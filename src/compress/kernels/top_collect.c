@@ -48,12 +48,17 @@ p2pi_top_collect_fastest(void)
     return best;
 }
 
+uint64_t
+p2pi_top_normal_key(double least, p2p_dtype type)
+{
+    return type == P2P_F32 ? p2pi_top_key_f32((float)fmax(least, FLT_MIN)) : p2pi_top_key_f64(fmax(least, DBL_MIN));
+}
+
 size_t
 p2pi_reaching(p2p_view x, double least, uint32_t *index)
 {
     const p2pi_top_collect_kernel *k = p2pi_top_collect_fastest();
+    const uint64_t lowest = p2pi_top_normal_key(least, x.type);
 
-    if (x.type == P2P_F32)
-        return k->f32(x.dim, x.data, p2pi_top_key_f32((float)fmax(least, FLT_MIN)), 0, index);
-    return k->f64(x.dim, x.data, p2pi_top_key_f64(fmax(least, DBL_MIN)), 0, index);
+    return x.type == P2P_F32 ? k->f32(x.dim, x.data, lowest, 0, index) : k->f64(x.dim, x.data, lowest, 0, index);
 }

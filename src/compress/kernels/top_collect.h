@@ -53,6 +53,9 @@ extern p2pi_top_collect_f64_fn p2pi_top_collect_f64_avx2, p2pi_top_collect_f64_a
 /** The last kernel of the list that runs here. */
 const p2pi_top_collect_kernel *p2pi_top_collect_fastest(void);
 
+/** Returns the key of a magnitude, or of the smallest normal number of the type if that is larger. */
+uint64_t p2pi_top_normal_key(double least, p2p_dtype type);
+
 /**
  * Get the ascending indices of the entries whose magnitude is at least `least`, including NaN, but without zeros and
  * denormals. Returns their number. index has space for x.dim.

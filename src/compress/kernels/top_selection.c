@@ -103,7 +103,8 @@ collect(p2pi_top *self, p2p_view x, uint64_t least)
         for (; found > 0; found--, m++)
             self->key[m] = key_at(x, self->candidate[m]);
     }
-    return m;
+    self->lowest = least;
+    return self->count = m;
 }
 
 void
@@ -125,6 +126,21 @@ p2pi_top_select(p2pi_top *self, p2p_view x, size_t k, uint32_t *index)
 }
 
 size_t
+p2pi_top_reaching(const p2pi_top *self, p2p_view x, double least, uint32_t *index)
+{
+    const uint64_t lowest = p2pi_top_normal_key(least, x.type);
+    size_t n = 0;
+
+    if (lowest < self->lowest)
+        return p2pi_reaching(x, least, index);
+    for (size_t j = 0; j < self->count; j++) {
+        index[n] = self->candidate[j];
+        n += self->key[j] >= lowest;
+    }
+    return n;
+}
+
+size_t
 p2p_largest_work(size_t dim)
 {
     return dim * (sizeof(uint64_t) + sizeof(uint32_t));
@@ -134,7 +150,7 @@ void
 p2p_largest(p2p_vec x, size_t k, uint32_t *index, void *work)
 {
     uint64_t *key = work;
-    p2pi_top top = { p2pi_top_collect_fastest(), (uint32_t *)(key + x.dim), key };
+    p2pi_top top = { .collect = p2pi_top_collect_fastest(), .candidate = (uint32_t *)(key + x.dim), .key = key };
 
     p2pi_clean(p2p_view_of(x), x);
     p2pi_top_select(&top, p2p_view_of(x), k, index);

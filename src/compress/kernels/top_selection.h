@@ -13,6 +13,8 @@ typedef struct {
     const p2pi_top_collect_kernel *collect;
     uint32_t *candidate; /* indices that may be among the k largest */
     uint64_t *key;       /* their magnitudes, in an order-preserving pattern */
+    uint64_t lowest;     /* the candidates are all entries that reach this key */
+    size_t count;        /* of the candidates */
 } p2pi_top;
 
 /** P2P_ENOMEM. */
@@ -25,5 +27,8 @@ p2p_status p2pi_top_open(p2pi_top *self, size_t dim, p2pi_arena *arena);
  * @param k 1 .. x.dim.
  */
 void p2pi_top_select(p2pi_top *self, p2p_view x, size_t k, uint32_t *index);
+
+/** As p2pi_reaching, after p2pi_top_select on the same x. If the candidates suffice, x is not read again. */
+size_t p2pi_top_reaching(const p2pi_top *self, p2p_view x, double least, uint32_t *index);
 
 #endif

@@ -39,7 +39,7 @@ typedef struct {
     int64_t least, most; /* q of the largest and of the smallest entry of the type */
     size_t k;            /* of the wanted share; 0: tau is given */
     p2pi_top top;
-    p2p_vec x; /* copy of an input that must be cleaned; then its large entries */
+    p2p_vec x; /* the large entries of the input */
     uint32_t *index;
     int32_t *q;
     uint8_t *negative;
@@ -133,32 +133,48 @@ fastsgd_plan(p2pi_codec *c, p2pi_arena *arena)
 
 /* ---- encoding */
 
-/* The q up to which entries are kept. */
+static inline double
+entry(p2p_view x, size_t i)
+{
+    return x.type == P2P_F32 ? ((const float *)x.data)[i] : ((const double *)x.data)[i];
+}
+
+/* The q up to which entries are kept. If the share includes denormals, all normal entries are kept. */
 static int64_t
 last_exponent(logarithms *w, p2p_view x)
 {
-    double least = INFINITY;
+    double least = DBL_MAX;
 
     if (w->k == 0)
         return w->o->tau;
     p2pi_top_select(&w->top, x, w->k, w->index);
-    for (size_t j = 0; j < w->k; j++)
-        least = fmin(least, fabs(p2p_vec_get(x, w->index[j])));
-    return least > 0 ? exponent(w, least) : w->most;
+    for (size_t j = 0; j < w->k; j++) {
+        const double v = fabs(entry(x, w->index[j]));
+
+        least = v < least ? v : least;
+    }
+    return least > 0 && exponent(w, least) < w->most ? exponent(w, least) : w->most;
+}
+
+/* Returns the entries whose q may be at most tau, and all that are not finite. Their places are in w->index. */
+static p2p_view
+large_entries(logarithms *w, p2p_view x, int64_t tau)
+{
+    const double least = pow((double)w->base, -(double)tau - 0.5) * (1 - 1e-6);
+    const size_t n = w->k > 0 ? p2pi_top_reaching(&w->top, x, least, w->index) : p2pi_reaching(x, least, w->index);
+
+    p2pi_gather(x, w->index, 1, p2pi_subvector(w->x, 0, n)); /* its loads overlap */
+    return p2p_view_of(p2pi_subvector(w->x, 0, n));
 }
 
 static content
-choose(logarithms *w, p2p_view x)
+choose(logarithms *w, p2p_view large, int64_t tau)
 {
-    const int64_t tau = last_exponent(w, x);
-    /* Roughly the smallest entry to be kept; which side of it an entry is on is for its q to say. */
-    const size_t n = p2pi_reaching(x, pow((double)w->base, -(double)tau - 0.5) * (1 - 1e-6), w->index);
     content m = { 0, 0, 0, { 0 } };
     int64_t least = INT32_MAX, most = INT32_MIN;
 
-    p2pi_gather(x, w->index, 1, p2pi_subvector(w->x, 0, n)); /* its loads overlap. x may be w->x, as index[j] >= j */
-    for (size_t j = 0; j < n; j++) {
-        double v = w->x.type == P2P_F32 ? ((float *)w->x.data)[j] : ((double *)w->x.data)[j];
+    for (size_t j = 0; j < large.dim; j++) {
+        double v = entry(large, j);
         int64_t q = exponent(w, v);
 
         if (q > tau)
@@ -218,16 +234,16 @@ fastsgd_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size
 {
     logarithms *w = c->work;
     p2pi_writer head = p2pi_writer_of(buf, HEAD);
-    const int clean = p2pi_survey_of(x, P2PI_NORM_NONE).found == 0;
-    const p2p_status st = clean ? P2P_OK : p2pi_clean_input(x, w->x);
+    const int64_t tau = last_exponent(w, x);
+    const p2p_view large = large_entries(w, x, tau);
     uint8_t *at = buf + HEAD;
     uint32_t base;
     content m;
 
     (void)env;
-    if (st != P2P_OK)
-        return st;
-    m = choose(w, clean ? x : p2p_view_of(w->x));
+    if (p2pi_scan(large) != 0)
+        return p2pi_clean_input(x, w->x); /* fails and names the entry */
+    m = choose(w, large, tau);
     memcpy(&base, &w->base, sizeof base);
     p2pi_write_uint(&head, x.dim, 4);
     p2pi_write_uint(&head, m.count, 4);

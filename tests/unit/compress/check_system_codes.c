@@ -124,6 +124,22 @@ START_TEST(fastsgd_keeps_to_its_bounds)
 }
 END_TEST
 
+/* The encoder checks only the large entries. */
+START_TEST(fastsgd_refuses_entries_that_are_not_finite)
+{
+    const p2p_shape shape = { D, P2P_F64, 1 };
+    p2p_compressor *c;
+    size_t len;
+
+    draw(D, 0.01);
+    x[77] = _i % 2 ? NAN : -INFINITY;
+    ck_ok(p2p_compressor_new(&c, _i < 2 ? "fastsgd:share=1" : "fastsgd:tau=-1000", &shape));
+    ck_fails(p2p_compressor_encode(c, (p2p_view){ x, D, P2P_F64 }, &env, bytes, sizeof bytes, &len), P2P_EINVAL,
+             "entry 77");
+    p2p_compressor_destroy(&c);
+}
+END_TEST
+
 START_TEST(fastsgd_says_more_about_fewer)
 {
     double before = INFINITY;
@@ -378,6 +394,7 @@ system_codes_suite(void)
 
     tcase_add_loop_test(tc, gap_classes_are_the_best_there_are, 0, 20);
     tcase_add_test(tc, fastsgd_keeps_to_its_bounds);
+    tcase_add_loop_test(tc, fastsgd_refuses_entries_that_are_not_finite, 0, 4);
     tcase_add_test(tc, fastsgd_says_more_about_fewer);
     tcase_add_test(tc, hdc_has_the_noise_of_the_other_rows);
     tcase_add_test(tc, entries_are_read_back_above_the_threshold);

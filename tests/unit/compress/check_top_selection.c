@@ -67,6 +67,21 @@ fill(int kind, size_t d)
     }
 }
 
+/* Magnitudes above and below that of the candidates. */
+static void
+check_reaching(const p2pi_top *top, p2p_view x)
+{
+    static uint32_t wanted[MOST], got[MOST];
+
+    for (size_t rank = 0; rank < x.dim; rank = 3 * rank + 1) {
+        const double least = fabs(values[order[rank]]);
+        const size_t n = p2pi_reaching(x, least, wanted);
+
+        ck_assert_uint_eq(p2pi_top_reaching(top, x, least, got), n);
+        ck_assert(memcmp(got, wanted, n * sizeof *got) == 0);
+    }
+}
+
 static void
 check_selection(p2pi_top *top, size_t d, size_t k)
 {
@@ -83,6 +98,7 @@ check_selection(p2pi_top *top, size_t d, size_t k)
         p2pi_top_select(top, (p2p_view){ floats, d, P2P_F32 }, k, found);
         ck_assert_mem_eq(found, wanted, k * sizeof *wanted);
     }
+    check_reaching(top, (p2p_view){ floats, d, P2P_F32 });
     free(wanted);
 }
 
