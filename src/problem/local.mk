@@ -16,7 +16,6 @@ libcore_la_SOURCES += \
 	%D%/model/model_scores.c \
 	%D%/problem.c %D%/problem_parts.c %D%/problems.h %D%/problems.def \
 	%D%/prox.c %D%/prox.h %D%/prox_kernels.inc \
-	%D%/quadratic.c \
 	%D%/random_network.c %D%/random_network.h \
 	%D%/ridge.c %D%/ridge.h \
 	%D%/robust_ls.c \
@@ -26,6 +25,7 @@ libcore_la_SOURCES += \
 	%D%/softmax.c \
 	%D%/tiny_gan.c
 
-# The passes through a network.
+# The passes through a network, and other long loops.
 libkernels_la_SOURCES += \
+	%D%/quadratic.c \
 	%D%/dense_net.c %D%/dense_net.h %D%/dense_net_passes.inc

@@ -1,6 +1,7 @@
 /* f_i(x) = 1/2 (x - c_i)' D_i (x - c_i), D_i diagonal: the theory's test case. x* = sum D_i c_i / sum D_i. */
 #include "problem/problems.h"
 
+#include "base/clones.h"
 #include "base/fail.h"
 #include "base/sum.h"
 
@@ -45,6 +46,22 @@ quadratic_grad(p2p_problem *self, const double *x, const size_t *idx, size_t cou
     (void)idx, (void)count;
     for (size_t i = 0; i < self->dim; i++)
         g[i] = s->diagonal[i] * (x[i] - s->centre[i]);
+}
+
+/* The result has the bits of quadratic_grad, rounded. Two vectors of doubles and their passes are saved. */
+P2PI_CLONES static void
+quadratic_floats(const quadratic *s, const float *x, float *g)
+{
+    P2PI_INDEPENDENT
+    for (int64_t i = 0; i < s->dim; i++)
+        g[i] = (float)(s->diagonal[i] * (x[i] - s->centre[i]));
+}
+
+static void
+quadratic_grad_f32(p2p_problem *self, const float *x, const size_t *idx, size_t count, float *g)
+{
+    (void)idx, (void)count;
+    quadratic_floats(self->state, x, g);
 }
 
 static void
@@ -95,6 +112,7 @@ const p2pi_problem_vt p2pi_problem_quadratic = {
     .open = quadratic_open,
     .value = quadratic_value,
     .grad = quadratic_grad,
+    .grad_f32 = quadratic_grad_f32,
     .hvp = quadratic_hvp,
     .hessian = quadratic_hessian,
     .smoothness_matrix = quadratic_hessian,
