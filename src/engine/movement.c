@@ -19,10 +19,17 @@ p2pi_movement_start(p2pi_movement *self, p2p_vec before, double scale)
     *self = (p2pi_movement){ .before = before, .scale = scale, .smallest = INFINITY };
 }
 
-static double
+/* A call of p2p_vec_get would take several times as long. */
+static inline double
+entry(p2p_view x, size_t i)
+{
+    return x.type == P2P_F32 ? ((const float *)x.data)[i] : ((const double *)x.data)[i];
+}
+
+static inline double
 sampled_entry(const p2pi_movement *self, p2p_view x, size_t i)
 {
-    return p2p_vec_get(x, (size_t)((uint64_t)i * x.dim / self->before.dim));
+    return entry(x, (size_t)((uint64_t)i * x.dim / self->before.dim));
 }
 
 static void
@@ -41,7 +48,7 @@ estimate(const p2pi_movement *self, p2p_view x)
     double squares = 0;
 
     for (size_t i = 0; i < self->before.dim; i++)
-        squares += pow(sampled_entry(self, x, i) - p2p_vec_get(p2p_view_of(self->before), i), 2);
+        squares += pow(sampled_entry(self, x, i) - entry(p2p_view_of(self->before), i), 2);
     return isfinite(growth) ? fmax(growth, sqrt(squares * (double)x.dim / (double)self->before.dim)) : growth;
 }
 
