@@ -210,11 +210,10 @@ put_segment(const reduction *self)
         return;
     if (phase->reduction == P2PI_REDUCE_BCAST)
         s.bytes = p2pi_frame_head_length(bytes);
-    if (s.width < p2pi_fields_width(phase)) {
-        p2pi_fields_repack(s.count, p2pi_fields_width(phase), bytes, s.width, self->scratch);
-        bytes = self->scratch;
-    }
-    memcpy(self->transfer->out, bytes, s.bytes);
+    if (s.width < p2pi_fields_width(phase))
+        p2pi_fields_repack(s.count, p2pi_fields_width(phase), bytes, s.width, self->transfer->out);
+    else
+        memcpy(self->transfer->out, bytes, s.bytes);
     p2pi_transfer_put(self->transfer, s.bytes, 8 * (double)s.bytes, 0);
 }
 

@@ -122,10 +122,9 @@ summed_send(p2p_collective *c, p2p_view x, int change)
 
 /* If the all-reduce is lost, a common model gets no update, and a node with its own model uses its own vector. */
 static p2p_status
-finish_layer(p2p_collective *c, p2pi_transfer *t, size_t at, p2p_vec errors)
+finish_layer(p2p_collective *c, p2pi_transfer *t, p2p_vec mean, size_t at, p2p_vec errors)
 {
-    const p2p_vec mean = p2pi_slice(c->result, at, t->shape.dim);
-    const p2p_vec error = needs_own_message(c) ? p2pi_slice(errors, at, t->shape.dim) : (p2p_vec){ 0 };
+    const p2p_vec error = errors.data != NULL ? p2pi_slice(errors, at, t->shape.dim) : errors;
 
     if (!p2pi_all_reduce_is_lost(t))
         return p2pi_all_reduce_finish(t, mean, error);
@@ -139,6 +138,17 @@ finish_layer(p2p_collective *c, p2pi_transfer *t, size_t at, p2p_vec errors)
 }
 
 static p2p_status
+finish_layers(p2p_collective *c, p2p_vec means, p2p_vec errors)
+{
+    p2pi_transfer *t = c->transfers;
+    p2p_status st = P2P_OK;
+
+    for (size_t at = 0; at < c->shape.dim && st == P2P_OK; at += t->shape.dim, t = t->next)
+        st = finish_layer(c, t, p2pi_slice(means, at, t->shape.dim), at, errors);
+    return st;
+}
+
+static p2p_status
 summed_end_hop(p2p_collective *c, size_t hop)
 {
     const p2p_vec error = p2pi_comm_scratch(c->comm, c->shape);
@@ -146,9 +156,9 @@ summed_end_hop(p2p_collective *c, size_t hop)
     p2p_status st = P2P_OK;
 
     for (size_t at = 0; at < c->shape.dim && st == P2P_OK; at += t->shape.dim, t = t->next)
-        if ((st = p2pi_all_reduce_receive(t)) == P2P_OK && hop + 1 == c->hops)
-            st = finish_layer(c, t, at, error);
-    if (st != P2P_OK || hop + 1 < c->hops || !needs_own_message(c))
+        st = p2pi_all_reduce_receive(t);
+    if (st != P2P_OK || hop + 1 < c->hops || !needs_own_message(c) ||
+        (st = finish_layers(c, c->result, error)) != P2P_OK)
         return st;
     if (c->memory == P2P_ERROR)
         p2p_vec_copy(c->stored, p2p_view_of(c->sent));
@@ -158,9 +168,12 @@ summed_end_hop(p2p_collective *c, size_t hop)
     return P2P_OK;
 }
 
+/* If only the mean is needed, it is decoded directly into z. This saves a vector and a pass. */
 static p2p_status
 summed_receive(p2p_collective *c, p2p_vec z)
 {
+    if (!needs_own_message(c))
+        return finish_layers(c, z, (p2p_vec){ 0 });
     p2p_vec_copy(z, p2p_view_of(c->result));
     return P2P_OK;
 }

@@ -26,7 +26,8 @@ size_t p2pi_collective_most(p2p_compressor *self);
 /**
  * This node's part of a stage.
  *
- * @param x   dim entries, in stage 0; no data in later ones.
+ * @param x   dim entries, in stage 0; no data in later ones. They must stay until the last emit, and with a residual
+ *            until finish.
  * @param env of this node; seed, round, slot and scale are the same at all nodes.
  * @param buf the stage's bytes.
  * @return P2P_OK; P2P_EINVAL as p2p_compressor_encode; P2P_ENOTSUP for a stage of P2PI_REDUCE_NONE.

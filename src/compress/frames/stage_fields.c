@@ -25,6 +25,10 @@ put(unsigned width, size_t at, size_t n, const uint32_t *value, uint8_t *bytes)
 {
     uint8_t packed[4 * P2PI_CHUNK + P2PI_BITS_SPARE];
 
+    if (width == 8) {
+        p2pi_bytes_of(value, n, bytes + at);
+        return;
+    }
     p2pi_fixed_pack(packed, value, n, width);
     memcpy(bytes + at / 8 * width, packed, bytes_of(n, width));
 }
@@ -74,6 +78,8 @@ p2pi_fields_check(const p2pi_stage *stage, const uint8_t *bytes, const char *wha
 {
     uint32_t value[P2PI_CHUNK], found;
 
+    if (p2pi_fields_width(stage) == 8 && p2pi_bytes_largest(bytes, stage->count) <= stage->largest)
+        return P2P_OK;
     for (size_t at = 0, n; at < stage->count; at += n) {
         n = p2pi_chunk_length(stage->count, at);
         p2pi_fields_get(stage, at, n, bytes, value);
@@ -89,6 +95,10 @@ repack_bytes(size_t n, unsigned width, const uint8_t *from, unsigned to_width, u
 {
     uint8_t value[P2PI_CHUNK], packed[P2PI_CHUNK + P2PI_BITS_SPARE];
 
+    if (width < 8 && to_width == 8) {
+        p2pi_bytes_unpack(from, bytes_of(n, width), n, width, to);
+        return;
+    }
     if (width < 8) {
         p2pi_bytes_unpack(from, bytes_of(n, width), n, width, value);
         from = value;

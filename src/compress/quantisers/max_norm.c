@@ -177,9 +177,7 @@ max_norm_plan(p2pi_codec *c, p2pi_arena *arena)
     p = c->operand[0]->work;
     w->dither = p->q->dither;
     w->scale = p2pi_arena_array(arena, p->most, sizeof *w->scale);
-    w->field = p2pi_arena_array(arena, p->most, sizeof *w->field);
-    w->y = (p2p_vec){ p2pi_arena_array(arena, p->most, p2p_dtype_size(c->shape.type)), p->most, c->shape.type };
-    w->x = all ? w->y : p2pi_take_vector(c, arena);
+    w->y.dim = p->most;
     p2pi_max_norm_stages(c, w);
     return P2P_OK;
 }

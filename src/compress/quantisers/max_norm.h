@@ -22,9 +22,8 @@ typedef struct {
     unsigned comp, dither;
     p2pi_subset subset;
     /* collective execution: */
-    p2p_vec x, y;        /* this node's vector, and its quantised entries. They share memory without option k */
+    p2p_view x, y;       /* this node's vector, and its quantised entries; borrowed */
     uint32_t *scale;     /* of each: this node's, then the smallest */
-    uint32_t *field;     /* this node's */
     double norm;         /* this node's, then the largest */
     const uint8_t *sums; /* of the codes of all nodes */
 } p2pi_max_norm;

@@ -32,9 +32,8 @@ emit_norm(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf)
 
     if (st != P2P_OK)
         return st;
-    if (p->s != NULL)
-        p2p_vec_copy(w->x, x);
-    p2p_vec_copy(w->y, m.values);
+    w->x = p->s != NULL ? x : m.values;
+    w->y = m.values;
     p2p_vec_set((p2p_vec){ buf, 1, x.type }, 0, p->q->scale[0]);
     w->norm = p2p_vec_get((p2p_view){ buf, 1, x.type }, 0);
     return P2P_OK;
@@ -45,19 +44,27 @@ emit_scales(const p2pi_max_norm *w, const p2pi_stage *stage, uint8_t *buf)
 {
     for (size_t at = 0, n; at < w->y.dim; at += n) {
         n = p2pi_chunk_length(w->y.dim, at);
-        p2pi_max_norm_scales(w, w->norm, p2pi_part_of(p2p_view_of(w->y), at, n), w->scale + at);
+        p2pi_max_norm_scales(w, w->norm, p2pi_part_of(w->y, at, n), w->scale + at);
         p2pi_fields_put(stage, at, n, w->scale + at, buf);
     }
 }
 
+/* The fields are not stored, because only a residual needs them again. */
 static void
-emit_codes(p2pi_max_norm *w, const p2pi_stage *stage, const p2p_env *env, uint8_t *buf)
+own_fields(const p2pi_max_norm *w, const p2p_env *env, size_t at, size_t n, uint32_t *field)
 {
+    p2pi_max_norm_quantise(w, env, w->norm, at, p2pi_part_of(w->y, at, n), w->scale + at, field);
+}
+
+static void
+emit_codes(const p2pi_max_norm *w, const p2pi_stage *stage, const p2p_env *env, uint8_t *buf)
+{
+    uint32_t field[P2PI_CHUNK];
+
     for (size_t at = 0, n; at < w->y.dim; at += n) {
         n = p2pi_chunk_length(w->y.dim, at);
-        p2pi_max_norm_quantise(w, env, w->norm, at, p2pi_part_of(p2p_view_of(w->y), at, n), w->scale + at,
-                               w->field + at);
-        p2pi_fields_put(stage, at, n, w->field + at, buf);
+        own_fields(w, env, at, n, field);
+        p2pi_fields_put(stage, at, n, field, buf);
     }
 }
 
@@ -132,11 +139,10 @@ p2pi_max_norm_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec resid
     uint32_t field[P2PI_CHUNK];
     p2pi_chunk chunk;
 
-    (void)env;
     if (p->s != NULL)
         p2p_vec_zero(y);
     if (residual.data != NULL)
-        p2p_vec_copy(residual, p2p_view_of(w->x));
+        p2p_vec_copy(residual, w->x);
     for (size_t at = 0, n; at < w->y.dim; at += n) {
         n = p2pi_chunk_length(w->y.dim, at);
         p2p_vec v = p2pi_chunk_vec(&chunk, n, y.type);
@@ -147,7 +153,8 @@ p2pi_max_norm_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec resid
         if (p->s != NULL)
             p2pi_pipeline_add(p, y, at, 1, v);
         if (residual.data != NULL) {
-            p2pi_max_norm_mean(w, w->norm, 1, w->scale + at, w->field + at, v);
+            own_fields(w, env, at, n, field);
+            p2pi_max_norm_mean(w, w->norm, 1, w->scale + at, field, v);
             p2pi_pipeline_add(p, residual, at, -1, v);
         }
     }

@@ -8,6 +8,7 @@
 #include "compress/kernels/fixed_width.h"
 #include "compress/kernels/float_kernels.h"
 #include "compress/kernels/support.h"
+#include "compress/quantisers/max_norm.h"
 
 #include <float.h>
 #include <math.h>
@@ -213,6 +214,33 @@ START_TEST(neighbours_are_joined_to_numbers)
 }
 END_TEST
 
+/* One entry of each chunk is as close to a border between two codes as a float can be. */
+START_TEST(maxnorm_has_equal_fields_in_floats_and_doubles)
+{
+    const p2pi_max_norm w = { .count = 1, .level = { 1 + 51 * (uint32_t)_i }, .dither = 24 };
+    const double norm = 3.3f;
+    uint32_t dither[N], quick[N], plain[N];
+    float f32[N];
+    double f64[N];
+
+    for (uint32_t round = 0; round < 200; round++) {
+        const p2p_env env = { .round = round };
+
+        draw(round);
+        p2pi_draw_dither_words(&env, 0, 24, 0, N, dither);
+        for (size_t i = 0; i < N; i++)
+            f64[i] = f32[i] = (float)(norm * (int32_t)words[i] * 0x1p-31);
+        f64[round] = f32[round] =
+            (float)(norm * (1 + round % w.level[0] - (dither[round] >> 8) * 0x1p-24) / w.level[0]);
+        for (size_t n = round; n <= N; n += N - round) {
+            p2pi_max_norm_quantise(&w, &env, norm, 0, (p2p_view){ f32, n, P2P_F32 }, NULL, quick);
+            p2pi_max_norm_quantise(&w, &env, norm, 0, (p2p_view){ f64, n, P2P_F64 }, NULL, plain);
+            ck_assert(memcmp(quick, plain, n * sizeof *plain) == 0);
+        }
+    }
+}
+END_TEST
+
 Suite *
 symbol_kernels_suite(void)
 {
@@ -227,6 +255,7 @@ symbol_kernels_suite(void)
     tcase_add_loop_test(tc, fields_are_a_stream_of_bits, 0, 33);
     tcase_add_loop_test(tc, bytes_have_a_support, 0, count);
     tcase_add_test(tc, neighbours_are_joined_to_numbers);
+    tcase_add_loop_test(tc, maxnorm_has_equal_fields_in_floats_and_doubles, 0, 6);
     suite_add_tcase(s, tc);
     return s;
 }
