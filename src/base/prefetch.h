@@ -5,14 +5,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/** A loop uses these bytes now: request as many bytes further ahead. Addresses beyond the array are harmless. */
+/**
+ * A loop uses these bytes now: request as many bytes further ahead. Addresses beyond the array are harmless. The bytes
+ * go to the second cache, which can have more requests in flight than the first.
+ */
 static inline __attribute__((always_inline)) void
 p2pi_prefetch(const void *now, size_t bytes)
 {
-    enum { LINE = 64, AHEAD = 2048 };
+    enum { LINE = 64, AHEAD = 4096 };
 
     for (size_t i = 0; i < bytes; i += LINE)
-        __builtin_prefetch((const void *)((uintptr_t)now + AHEAD + i));
+        __builtin_prefetch((const void *)((uintptr_t)now + AHEAD + i), 0, 2);
 }
 
 #endif
