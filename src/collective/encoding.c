@@ -85,6 +85,14 @@ decodes_on_arrival(const p2p_collective *c, size_t dim, const p2pi_transfer *mod
     return c->shape.dim <= P2PI_SHORT_VECTOR && c->comm->group.nodes <= FEW_NODES && c != c->comm->compact;
 }
 
+/* A node with references decodes its own message. It keeps no echo if it is short of memory. */
+static int
+keeps_echo(const p2p_collective *c)
+{
+    return c->memory == P2P_REFERENCE && c->shape.dim > P2PI_SHORT_VECTOR && c->comm->storage <= P2PI_STORE_SUM &&
+           !(p2p_problem_flags(c->comm->problem) & P2P_PROBLEM_UPDATES);
+}
+
 static p2p_status
 open_transfer(p2p_collective *c, const char *spec, const p2p_collective_config *config, p2pi_transfer model,
               p2pi_transfer **out)
@@ -98,6 +106,8 @@ open_transfer(p2p_collective *c, const char *spec, const p2p_collective_config *
     plain = strcmp(p2p_compressor_spec(model.compressor), "identity") == 0;
     if (!plain && decodes_on_arrival(c, config->dim, &model))
         model.flags |= P2PI_DECODED;
+    else if (!plain && keeps_echo(c))
+        model.flags |= P2PI_ECHOED;
     if (!plain || (model.flags & (P2PI_DECODED | P2PI_MAY_BE_EMPTY)))
         model.flags &= ~(unsigned)P2PI_CHECKED_LATE;
     return p2pi_hop_open(&c->comm->hop, &model, c->comm->arena, out);

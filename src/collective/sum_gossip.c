@@ -159,7 +159,7 @@ read_announcements(const p2p_collective *c)
         }
 }
 
-/* s += weight q_i, and e_i += q_i. A message with several bits per entry costs less if it is decoded once. */
+/* s += weight q_i, and e_i += q_i. Without an echo, several bits per entry cost less if they are decoded once. */
 static p2p_status
 add_own(const p2p_collective *c, double weight, p2p_vec s)
 {
@@ -167,7 +167,7 @@ add_own(const p2p_collective *c, double weight, p2p_vec s)
     const p2p_vec q = p2pi_comm_scratch(c->comm, c->shape);
     p2p_status st;
 
-    if (c->used->message[own].len < q.dim / 7) {
+    if (c->used->message[own].len < q.dim / 7 || c->used->echo.len > 0) {
         st = p2pi_transfer_add(c->used, own, weight, s);
         return st == P2P_OK ? p2pi_transfer_add(c->used, own, 1, c->stored) : st;
     }

@@ -26,6 +26,8 @@ p2pi_transfer_init(p2pi_transfer *self, p2pi_group *group, p2pi_arena *arena)
     if ((self->message = p2pi_arena_array(arena, group->degree + 1, sizeof *self->message)) == NULL ||
         (self->buffer = p2pi_arena_take(arena, self->bound)) == NULL)
         return P2P_ENOMEM;
+    if ((self->flags & P2PI_ECHOED) && p2pi_echo_open(&self->echo, self->compressor, arena) != P2P_OK)
+        return P2P_ENOMEM;
     if (!(self->flags & P2PI_DECODED))
         return P2P_OK;
     *d = (p2pi_state){ .stride = (bytes_of_reals(self) + 63) / 64 * 64, .count = group->degree + 1 };
@@ -73,12 +75,23 @@ decode(const p2pi_transfer *self, size_t member, p2pi_message message, p2p_vec y
     return p2p_compressor_decode(self->compressor, &env, message.bytes, message.len, y);
 }
 
+static p2pi_message
+fastest_form(const p2pi_transfer *self, size_t member)
+{
+    const p2pi_message message = self->message[member];
+
+    if (member < self->group->degree || message.len == 0 || self->echo.len == 0)
+        return message;
+    return (p2pi_message){ self->echo.bytes, self->echo.len, message.doublings };
+}
+
 /* ---- sending */
 
 void
 p2pi_transfer_put(p2pi_transfer *self, size_t len, double nominal, double vectors)
 {
     self->message[self->group->degree] = (p2pi_message){ self->out, len, self->doublings };
+    self->echo.len = 0;
     self->nominal = nominal;
     self->vectors = vectors;
 }
@@ -99,14 +112,16 @@ p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h)
 {
     const p2p_env env = p2pi_transfer_env(self, self->group->rank, self->doublings);
     const size_t own = self->group->degree;
+    p2pi_echo echo = { .symbols = self->echo.symbols };
     size_t len;
     const p2p_status st = self->plain
                               ? encode_plain(self, x, h, &len)
-                              : p2p_compressor_encode(self->compressor, x, &env, self->out, self->bound, &len);
+                              : p2pi_compressor_encode_with_echo(self->compressor, x, &env, self->out, &len, &echo);
 
     if (st != P2P_OK)
         return p2pi_diverged_if_refused(st);
     p2pi_transfer_put(self, len, p2p_compressor_nominal_bits(self->compressor, self->out, len), 1);
+    self->echo = echo;
     return self->decoded.count > 0 ? decode(self, own, self->message[own], p2pi_state_at(&self->decoded, own)) : st;
 }
 
@@ -183,7 +198,7 @@ p2pi_transfer_reals(const p2pi_transfer *self, size_t member)
 p2p_status
 p2pi_transfer_add(const p2pi_transfer *self, size_t member, double a, p2p_vec y)
 {
-    const p2pi_message message = self->message[member];
+    const p2pi_message message = fastest_form(self, member);
     const void *reals = p2pi_transfer_reals(self, member);
     p2p_env env;
 
@@ -199,7 +214,7 @@ int
 p2pi_transfer_add_if_valid(const p2pi_transfer *self, size_t member, double a, p2p_vec y)
 {
     p2pi_group_member *m = &self->group->member[member];
-    const p2pi_message q = self->message[member];
+    const p2pi_message q = fastest_form(self, member);
     const p2p_env env = p2pi_transfer_env(self, m->node, q.doublings);
 
     if (m->heard && q.len > 0 && p2p_compressor_axpy(self->compressor, &env, q.bytes, q.len, 0, a, y) != P2P_OK) {
@@ -219,6 +234,6 @@ p2pi_transfer_get(const p2pi_transfer *self, size_t member, p2p_vec y)
     else if (self->message[member].len == 0)
         p2p_vec_zero(y);
     else
-        return decode(self, member, self->message[member], y);
+        return decode(self, member, fastest_form(self, member), y);
     return P2P_OK;
 }

@@ -9,6 +9,7 @@
 
 #include "collective/group.h"
 #include "collective/named_state.h"
+#include "compress/echo.h"
 
 #include <p2popt/compressor.h>
 
@@ -27,7 +28,8 @@ enum {
     P2PI_CHECKED_LATE = 8, /* plain reals are checked while they are mixed, which saves a pass */
     P2PI_LOCAL = 16,       /* the message is not sent: every node is a root, and computes it itself */
     P2PI_PERSONAL = 32,    /* each neighbour gets its own message, and the message of this node is not sent */
-    P2PI_UNCHECKED = 64    /* p2pi_transfer_add_if_valid checks the messages, which saves a decoding */
+    P2PI_UNCHECKED = 64,   /* p2pi_transfer_add_if_valid checks the messages, which saves a decoding */
+    P2PI_ECHOED = 128      /* this node reads its own message from an echo, which costs a byte for each entry */
 };
 
 typedef struct p2pi_transfer p2pi_transfer;
@@ -60,6 +62,7 @@ struct p2pi_transfer {
     uint8_t *placed;    /* memory of the driver that replaces `buffer`, or NULL */
     p2pi_state decoded; /* one vector for each member; count 0: none */
     p2pi_personal personal;
+    p2pi_echo echo;
     double scale; /* range of a P2P_ABSOLUTE compressor in this round, before doublings */
     unsigned doublings;
 

@@ -163,6 +163,29 @@ p2p_compressor_encode(p2p_compressor *self, p2p_view x, const p2p_env *env, uint
     return st == P2P_OK ? P2P_OK : p2pi_fail_context(st, "compressor %s", self->spec);
 }
 
+p2p_status
+p2pi_echo_open(p2pi_echo *self, const p2p_compressor *compressor, p2pi_arena *arena)
+{
+    const size_t head = (p2p_compressor_bound(compressor) + 63) / 64 * 64;
+    uint8_t *space = p2pi_arena_take(arena, head + compressor->codec->shape.dim);
+
+    *self = (p2pi_echo){ .symbols = space != NULL ? space + head : NULL };
+    return space != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+p2p_status
+p2pi_compressor_encode_with_echo(p2p_compressor *self, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len,
+                                 p2pi_echo *echo)
+{
+    p2p_status st;
+
+    echo->len = 0;
+    self->codec->echo = echo->symbols != NULL ? echo : NULL;
+    st = p2p_compressor_encode(self, x, env, buf, p2p_compressor_bound(self), len);
+    self->codec->echo = NULL;
+    return st;
+}
+
 static p2p_status
 decode(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {

@@ -13,6 +13,7 @@
 #define P2PI_COMPRESSOR_TABLE_H
 
 #include "base/arena.h"
+#include "compress/echo.h"
 #include "compress/kernels/reals.h"
 #include "compress/layered_spec.h"
 
@@ -179,6 +180,7 @@ struct p2pi_codec {
     p2pi_plan plan;
     void *work;            /* the scheme's own, from the arena */
     const double *weights; /* of the entries, for the next message; NULL: equal weights */
+    p2pi_echo *echo;       /* of the current message; NULL: it is not wanted */
 };
 
 /** Open the compressor that a spec names, in an arena; with shape NULL only read the text. P2P_EPARSE, P2P_EINVAL,

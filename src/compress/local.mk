@@ -3,6 +3,7 @@ libcore_la_SOURCES += \
 	%D%/compress_draws.c %D%/compress_draws.h \
 	%D%/compressor.c %D%/compressor_spec.c %D%/compressor_table.h %D%/matrix_shape.h \
 	%D%/compressor_registry.c %D%/compressor_registry.h %D%/compressors.def \
+	%D%/echo.h \
 	%D%/half_layers.c %D%/half_layers.h \
 	%D%/layered_spec.h \
 	%D%/measured_error.c %D%/measured_error.h \

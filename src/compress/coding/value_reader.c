@@ -120,7 +120,7 @@ read_huffman_words(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *s
     p2p_status st = read_huffman(at, end, n, symbol, &bytes);
 
     if (st == P2P_OK && bytes)
-        p2pi_bytes_widen_in_place(symbol, n);
+        p2pi_bytes_widen_backwards((const uint8_t *)symbol, n, symbol);
     return st;
 }
 

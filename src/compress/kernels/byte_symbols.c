@@ -206,16 +206,15 @@ p2pi_bytes_widen(const uint8_t *symbol, size_t n, uint32_t *wide)
     widen_bytes(symbol, n, wide);
 }
 
-/* From the end on. */
 void
-p2pi_bytes_widen_in_place(uint32_t *symbol, size_t n)
+p2pi_bytes_widen_backwards(const uint8_t *symbol, size_t n, uint32_t *wide)
 {
     uint8_t part[P2PI_CHUNK];
 
     for (size_t end = n, begin; end > 0; end = begin) {
         begin = (end - 1) / P2PI_CHUNK * P2PI_CHUNK;
-        memcpy(part, (const uint8_t *)symbol + begin, end - begin);
-        widen_bytes(part, end - begin, symbol + begin);
+        memcpy(part, symbol + begin, end - begin);
+        widen_bytes(part, end - begin, wide + begin);
     }
 }
 

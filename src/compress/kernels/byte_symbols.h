@@ -27,7 +27,7 @@ void p2pi_bytes_join(const uint8_t *symbol, size_t n, size_t base, size_t neighb
 /** The same symbols in 32 bits, and back. */
 void p2pi_bytes_widen(const uint8_t *symbol, size_t n, uint32_t *wide);
 void p2pi_bytes_of(const uint32_t *wide, size_t n, uint8_t *symbol);
-/** symbol begins as n bytes, n of any size, and ends as these in 32 bits each. */
-void p2pi_bytes_widen_in_place(uint32_t *symbol, size_t n);
+/** As p2pi_bytes_widen, for any n. Both lists may begin at the same address. */
+void p2pi_bytes_widen_backwards(const uint8_t *symbol, size_t n, uint32_t *wide);
 
 #endif

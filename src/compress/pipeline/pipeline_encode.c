@@ -94,6 +94,6 @@ p2pi_pipeline_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf
     if (p->q == NULL)
         return write_reals(p, &m, x.dim, buf, len);
     if (!p2pi_pipeline_write_fields(p, &m, x.dim, NULL, buf, len))
-        p2pi_pipeline_write_symbols(p, &m, x.dim, buf, len);
+        p2pi_pipeline_write_symbols(p, &m, x.dim, buf, len, c->echo);
     return P2P_OK;
 }

@@ -137,11 +137,21 @@ quantise_to_bytes(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, u
     }
 }
 
+/* The n symbols are in their place already, as fields of 8 bits. The head of the message goes before them. */
+static void
+complete_echo(p2pi_echo *echo, const uint8_t *head, size_t len, size_t n)
+{
+    p2pi_value_head(echo->symbols - P2PI_FIELDS_HEAD, 8);
+    echo->bytes = memcpy(echo->symbols - P2PI_FIELDS_HEAD - len, head, len);
+    echo->len = len + P2PI_FIELDS_HEAD + n;
+}
+
 void
 p2pi_pipeline_write_symbols(const p2pi_pipeline_work *p, p2pi_pipeline_content *m, size_t dim, uint8_t *buf,
-                            size_t *len)
+                            size_t *len, p2pi_echo *echo)
 {
-    uint8_t *bytes = m->n > 0 && suits_bytes(p) ? (uint8_t *)p->symbol : NULL, *at;
+    uint8_t *list = echo != NULL ? echo->symbols : (uint8_t *)p->symbol;
+    uint8_t *bytes = m->n > 0 && suits_bytes(p) ? list : NULL, *at;
     p2pi_symbol_counts counts;
     p2pi_value_code values;
     p2pi_index_code index;
@@ -163,11 +173,13 @@ p2pi_pipeline_write_symbols(const p2pi_pipeline_work *p, p2pi_pipeline_content *
     at = p2pi_pipeline_write_head(p, m, buf);
     if ((m->flags & P2PI_FLAG_SPARSE) && m->n > 0)
         at = p2pi_index_write(at, p->index, m->n, dim, &index);
+    if (bytes != NULL && echo != NULL)
+        complete_echo(echo, buf, (size_t)(at - buf), counts.n);
     if (bytes != NULL && values.code == P2PI_CODE_HUFFMAN)
         at = p2pi_value_write_bytes(at, &counts, bytes, &values);
     else if (m->n > 0) {
         if (bytes != NULL)
-            p2pi_bytes_widen_in_place(p->symbol, counts.n);
+            p2pi_bytes_widen_backwards(bytes, counts.n, p->symbol);
         at = p2pi_value_write(at, &counts, p->symbol, &values);
     }
     *len = (size_t)(at - buf);

@@ -87,7 +87,7 @@ check_case(const char *spec, int written, p2p_dtype type, const void *data)
     message = malloc(c->plan.bound);
     ck_ok(p2pi_pipeline_prepare(c->work, (p2p_view){ data, D, type }, &env, &m));
     ck_assert_int_eq(p2pi_pipeline_write_fields(c->work, &m, D, NULL, straight, &straight_len), written);
-    p2pi_pipeline_write_symbols(c->work, &m, D, listed, &listed_len);
+    p2pi_pipeline_write_symbols(c->work, &m, D, listed, &listed_len, NULL);
     if (written) {
         ck_assert_uint_eq(straight_len, listed_len);
         ck_assert_mem_eq(straight, listed, listed_len);
@@ -113,6 +113,35 @@ START_TEST(fields_are_those_of_the_list)
 }
 END_TEST
 
+/* Dense symbols, their sparse form, and the symbols of a sparsifier. */
+START_TEST(an_echo_decodes_as_its_message)
+{
+    static const char *const specs[] = { "qinf:bits=4", "qsgd:levels=8", "topk:k=30%+qinf:bits=4" };
+    static double wanted[D], found[D];
+    const p2p_shape shape = { D, P2P_F64, 1 };
+    const p2p_env env = { .seed = 2, .node = 1, .round = 7 };
+    p2p_compressor *c;
+    p2pi_arena *arena;
+    p2pi_echo echo;
+    uint8_t *message;
+    size_t len;
+
+    fill(GAUSS);
+    ck_ok(p2p_compressor_new(&c, specs[_i], &shape));
+    message = malloc(p2p_compressor_bound(c));
+    ck_ok(p2pi_arena_new(&arena));
+    ck_ok(p2pi_echo_open(&echo, c, arena));
+    ck_ok(p2pi_compressor_encode_with_echo(c, (p2p_view){ values, D, P2P_F64 }, &env, message, &len, &echo));
+    ck_assert_uint_gt(echo.len, len);
+    ck_ok(p2p_compressor_decode(c, &env, message, len, (p2p_vec){ wanted, D, P2P_F64 }));
+    ck_ok(p2p_compressor_decode(c, &env, echo.bytes, echo.len, (p2p_vec){ found, D, P2P_F64 }));
+    ck_assert_mem_eq(found, wanted, sizeof found);
+    p2pi_arena_destroy(&arena);
+    free(message);
+    p2p_compressor_destroy(&c);
+}
+END_TEST
+
 Suite *
 pipeline_fields_suite(void)
 {
@@ -120,6 +149,7 @@ pipeline_fields_suite(void)
     TCase *tc = tcase_create("fields");
 
     tcase_add_loop_test(tc, fields_are_those_of_the_list, 0, sizeof cases / sizeof *cases);
+    tcase_add_loop_test(tc, an_echo_decodes_as_its_message, 0, 3);
     suite_add_tcase(suite, tc);
     return suite;
 }
