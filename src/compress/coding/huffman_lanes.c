@@ -17,7 +17,7 @@ enum { BITS = 11, LOOKS = P2PI_BITS_ONCE / BITS, MOST_SYMBOLS = 6, WORTH_A_TABLE
 
 /* Bits of a section are a multiple of UNIT, so that lanes start at a border if all codes are equally long. A lane may
  * read MARGIN bits after its section. A code has at least one bit, so both numbers also bound the symbols. */
-enum { LANES = 4, UNIT = 840, SECTION = 8 * UNIT, MARGIN = 256 };
+enum { LANES = 4, UNIT = 840, SECTION = 32 * UNIT, MARGIN = 256 };
 
 typedef struct {
     const p2pi_huffman_decoder *single;

@@ -7,7 +7,7 @@
 #include <p2popt/random.h>
 #include <stdlib.h>
 
-enum { MOST = 40000 };
+enum { MOST = 120000 };
 
 /* Symbols geometric in both directions from a middle, so that codes have all lengths. */
 static const struct {
@@ -87,7 +87,7 @@ START_TEST(any_bits_are_read_as_single_symbols_are)
     p2pi_huffman_lengths(s->count, lists[_i].alphabet, s->encoder.length);
     ck_assert(p2pi_huffman_decoder_fill(&s->decoder, s->encoder.length, lists[_i].alphabet));
     for (size_t k = 0; k < 24; k++) {
-        const size_t words = 850 + 401 * k;
+        const size_t words = 850 + 1201 * k;
         uint32_t *bits = malloc(4 * words);
         p2pi_bit_reader a, b;
         int valid, equal = 1;
