@@ -60,6 +60,10 @@ p2pi_fields_add(const p2pi_stage *stage, size_t at, size_t n, uint8_t *into, con
     size_t i = at / 8 * width;
     uint64_t carry = 0, a, b, sum;
 
+    if (width == 8) {
+        p2pi_bytes_add(into + at, other + at, n);
+        return;
+    }
     for (; i + sizeof sum <= end; i += sizeof sum) {
         memcpy(&a, into + i, sizeof a);
         memcpy(&b, other + i, sizeof b);

@@ -66,6 +66,19 @@ p2pi_bytes_equal(const uint8_t *symbol, size_t n, uint8_t v)
     return count_equal_bytes(symbol, n, v);
 }
 
+P2PI_CLONES static void
+add_bytes(uint8_t *restrict sum, const uint8_t *symbol, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        sum[i] = (uint8_t)(sum[i] + symbol[i]);
+}
+
+void
+p2pi_bytes_add(uint8_t *sum, const uint8_t *symbol, size_t n)
+{
+    add_bytes(sum, symbol, n);
+}
+
 /* `bits` ones in the low end of every part of a word that is `part` bits wide. */
 static uint64_t
 low_bits(unsigned bits, unsigned part)

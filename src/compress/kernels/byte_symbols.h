@@ -17,6 +17,9 @@ enum { P2PI_BYTES_COUNTED = 1 << 13 };
 /** Returns the number of symbols that are v. n is at most P2PI_BYTES_COUNTED. */
 uint32_t p2pi_bytes_equal(const uint8_t *symbol, size_t n, uint8_t v);
 
+/** sum_j += symbol_j, modulo 256. */
+void p2pi_bytes_add(uint8_t *sum, const uint8_t *symbol, size_t n);
+
 /** As p2pi_fixed_pack and p2pi_fixed_unpack, which run on these; width 1 .. 8. */
 uint8_t *p2pi_bytes_pack(uint8_t *at, const uint8_t *symbol, size_t n, unsigned width);
 void p2pi_bytes_unpack(const uint8_t *bytes, size_t len, size_t n, unsigned width, uint8_t *symbol);

@@ -214,6 +214,19 @@ START_TEST(neighbours_are_joined_to_numbers)
 }
 END_TEST
 
+START_TEST(bytes_are_added)
+{
+    const uint8_t *random = (const uint8_t *)words;
+    uint8_t sum[P2PI_CHUNK + 1];
+
+    draw(9);
+    memcpy(sum, random, sizeof sum);
+    p2pi_bytes_add(sum, random + 2 * N, lengths[_i]);
+    for (size_t i = 0; i < sizeof sum; i++)
+        ck_assert_uint_eq(sum[i], (random[i] + (i < lengths[_i] ? random[2 * N + i] : 0)) % 256);
+}
+END_TEST
+
 /* One entry of each chunk is as close to a border between two codes as a float can be. */
 START_TEST(maxnorm_has_equal_fields_in_floats_and_doubles)
 {
@@ -254,6 +267,7 @@ symbol_kernels_suite(void)
     tcase_add_loop_test(tc, bits_are_counted, 0, count);
     tcase_add_loop_test(tc, fields_are_a_stream_of_bits, 0, 33);
     tcase_add_loop_test(tc, bytes_have_a_support, 0, count);
+    tcase_add_loop_test(tc, bytes_are_added, 0, count);
     tcase_add_test(tc, neighbours_are_joined_to_numbers);
     tcase_add_loop_test(tc, maxnorm_has_equal_fields_in_floats_and_doubles, 0, 6);
     suite_add_tcase(s, tc);
