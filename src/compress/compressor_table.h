@@ -13,6 +13,7 @@
 #define P2PI_COMPRESSOR_TABLE_H
 
 #include "base/arena.h"
+#include "compress/echo.h"
 #include "compress/kernels/reals.h"
 #include "compress/layered_spec.h"
 
@@ -129,7 +130,8 @@ typedef struct {
 
     /**
      * Collective execution, only called where no stage of the plan is P2PI_REDUCE_NONE: buf has the stage's bytes. x
-     * is given in stage 0. absorb checks what came from others (P2P_EPROTO); its buffer stays as it is until finish.
+     * is given in stage 0, and stays as it is until the last emit, or until finish if that has a residual. absorb checks
+     * what came from others (P2P_EPROTO); its buffer stays as it is until finish.
      */
     p2p_status (*emit)(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);
     p2p_status (*absorb)(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf);
@@ -178,6 +180,7 @@ struct p2pi_codec {
     p2pi_plan plan;
     void *work;            /* the scheme's own, from the arena */
     const double *weights; /* of the entries, for the next message; NULL: equal weights */
+    p2pi_echo *echo;       /* of the current message; NULL: it is not wanted */
 };
 
 /** Open the compressor that a spec names, in an arena; with shape NULL only read the text. P2P_EPARSE, P2P_EINVAL,

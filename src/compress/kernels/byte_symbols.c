@@ -66,6 +66,19 @@ p2pi_bytes_equal(const uint8_t *symbol, size_t n, uint8_t v)
     return count_equal_bytes(symbol, n, v);
 }
 
+P2PI_CLONES static void
+add_bytes(uint8_t *restrict sum, const uint8_t *symbol, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        sum[i] = (uint8_t)(sum[i] + symbol[i]);
+}
+
+void
+p2pi_bytes_add(uint8_t *sum, const uint8_t *symbol, size_t n)
+{
+    add_bytes(sum, symbol, n);
+}
+
 /* `bits` ones in the low end of every part of a word that is `part` bits wide. */
 static uint64_t
 low_bits(unsigned bits, unsigned part)
@@ -206,16 +219,15 @@ p2pi_bytes_widen(const uint8_t *symbol, size_t n, uint32_t *wide)
     widen_bytes(symbol, n, wide);
 }
 
-/* From the end on. */
 void
-p2pi_bytes_widen_in_place(uint32_t *symbol, size_t n)
+p2pi_bytes_widen_backwards(const uint8_t *symbol, size_t n, uint32_t *wide)
 {
     uint8_t part[P2PI_CHUNK];
 
     for (size_t end = n, begin; end > 0; end = begin) {
         begin = (end - 1) / P2PI_CHUNK * P2PI_CHUNK;
-        memcpy(part, (const uint8_t *)symbol + begin, end - begin);
-        widen_bytes(part, end - begin, symbol + begin);
+        memcpy(part, symbol + begin, end - begin);
+        widen_bytes(part, end - begin, wide + begin);
     }
 }
 

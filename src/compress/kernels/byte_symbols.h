@@ -17,6 +17,9 @@ enum { P2PI_BYTES_COUNTED = 1 << 13 };
 /** Returns the number of symbols that are v. n is at most P2PI_BYTES_COUNTED. */
 uint32_t p2pi_bytes_equal(const uint8_t *symbol, size_t n, uint8_t v);
 
+/** sum_j += symbol_j, modulo 256. */
+void p2pi_bytes_add(uint8_t *sum, const uint8_t *symbol, size_t n);
+
 /** As p2pi_fixed_pack and p2pi_fixed_unpack, which run on these; width 1 .. 8. */
 uint8_t *p2pi_bytes_pack(uint8_t *at, const uint8_t *symbol, size_t n, unsigned width);
 void p2pi_bytes_unpack(const uint8_t *bytes, size_t len, size_t n, unsigned width, uint8_t *symbol);
@@ -27,7 +30,7 @@ void p2pi_bytes_join(const uint8_t *symbol, size_t n, size_t base, size_t neighb
 /** The same symbols in 32 bits, and back. */
 void p2pi_bytes_widen(const uint8_t *symbol, size_t n, uint32_t *wide);
 void p2pi_bytes_of(const uint32_t *wide, size_t n, uint8_t *symbol);
-/** symbol begins as n bytes, n of any size, and ends as these in 32 bits each. */
-void p2pi_bytes_widen_in_place(uint32_t *symbol, size_t n);
+/** As p2pi_bytes_widen, for any n. Both lists may begin at the same address. */
+void p2pi_bytes_widen_backwards(const uint8_t *symbol, size_t n, uint32_t *wide);
 
 #endif
