@@ -343,6 +343,18 @@ def test_all_nodes_start_with_the_buffers_of_one_node():
     assert run(node, exact_swarm(3)) == [[1] * 3] * 3
 
 
+def test_a_robust_swarm_starts_with_common_buffers():
+    def node(swarm):
+        model = network(swarm.rank)
+        model.register_buffer("frequencies", torch.full([3], [1e6, 1.0, 2.0, 3.0][swarm.rank]))
+        optimizer = Optimizer(momentum(model), model, swarm)
+        optimizer.connect()
+        optimizer.leave()
+        return model.frequencies.tolist()
+
+    assert run(node, exact_swarm(4, method="dqsgd", aggregator="median")) == [[2.5] * 3] * 4
+
+
 def test_local_buffers_differ():
     def node(swarm):
         model = network(0, nn.BatchNorm1d)

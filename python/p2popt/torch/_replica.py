@@ -7,6 +7,7 @@ from typing import Any
 
 import torch
 
+from .._library import lib
 from ..errors import NotSupported, RunEnded
 from ..node import Node
 from ..swarm import Swarm
@@ -104,7 +105,9 @@ class Replica:
             self._advance()
         if self.running:
             # One node gives the first values, because a mean would shrink buffers with random constants.
-            self._statistics.average(self.node, contributes=not joins and self.node.swarm.rank == 0)
+            # A robust mean would drop a single contribution, so all nodes contribute to it.
+            gives = self.node.swarm.rank == 0 or lib.p2p_swarm_tolerated(self.node.swarm.handle) > 0
+            self._statistics.average(self.node, contributes=gives and not joins)
 
     def _advance(self) -> None:
         separate = self._vector.separate()
