@@ -113,6 +113,11 @@ typedef struct {
      * p2p_receive_into in its stage. They return P2P_EDIVERGED, so the engine saves its own check of a long gradient.
      */
     int checks_gradient;
+    /**
+     * Set by start, with by_parts: the point of each gradient is x, and `send` keeps nothing in g for later functions.
+     * `send` may then get g in temporary memory, which saves one vector with p2p_node_reported.
+     */
+    int discards_gradient;
 } p2p_context;
 
 /**

@@ -342,6 +342,14 @@ P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *even
 P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
 
 /**
+ * Own loop without g: the entries of x that p2p_node_layer has taken. A program that reports a predicted layer can
+ * check it later without a copy of its own. The view is valid until the last layer of this gradient is reported.
+ *
+ * @return no data: the layer is not reported, no layer is awaited, or the method needs this memory.
+ */
+P2P_API p2p_view p2p_node_reported(p2p_node *self, size_t layer);
+
+/**
  * Ask all nodes to end after the same round. Signal handlers and other threads may call this function at any time.
  *
  * If the aggregator tolerates Byzantine nodes, only the nodes that are asked end. They end after the same round if all

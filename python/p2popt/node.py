@@ -16,7 +16,7 @@ from typing import Any, Callable, Mapping, Sequence
 import numpy as np
 from numpy.typing import ArrayLike
 
-from ._library import ffi, lib, sized, text, vector
+from ._library import array_of, ffi, lib, sized, text, vector
 from .errors import InvalidArgument, RunEnded, check
 from .swarm import Swarm
 
@@ -188,6 +188,11 @@ class Node:
     def layer(self, index: int) -> None:
         """Report that one layer of the gradient is final. With the swarm key `part`, the node can send it at once."""
         check(lib.p2p_node_layer(self._node, index))
+
+    def _reported(self, index: int) -> np.ndarray | None:
+        """Return the entries of x that `layer` has taken, if the node keeps them. They are borrowed until `next`."""
+        view = lib.p2p_node_reported(self._node, index)
+        return array_of(view) if view.data else None
 
     @property
     def round(self) -> int:

@@ -1,5 +1,6 @@
 """Training loops give the same model as plain torch with averaged parameters."""
 
+import gc
 import io
 
 import numpy as np
@@ -176,9 +177,11 @@ def test_automatic_parts_follow_the_layers_unless_they_share_a_count(k, part):
     assert np.array_equal(run(node, swarm), run(node, swarm.replace(part=part)))
 
 
-def test_the_next_round_corrects_a_wrong_prediction():
+@pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
+@pytest.mark.parametrize("method", ["sgd", "choco:gossip=1", "dgd:order=atc"])
+def test_the_next_round_corrects_a_wrong_prediction(method, dtype):
     def node(swarm):
-        model = network()
+        model = nn.ParameterList(torch.zeros(16, dtype=dtype) for _ in range(3))
         start, optimizer = flat(model), Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
         for step in range(8):
             optimizer.zero_grad()
@@ -189,7 +192,28 @@ def test_the_next_round_corrects_a_wrong_prediction():
         optimizer.leave()
         return start - flat(model)
 
-    assert np.array(run(node, exact_swarm(part=64))) == pytest.approx(7.75)
+    assert np.array(run(node, exact_swarm(method=method, part=64))) == pytest.approx(7.75)
+
+
+@pytest.mark.parametrize("method", ["sgd", "choco", "cold", "diloco"])
+def test_the_overlap_keeps_no_copy_of_the_model(method):
+    def tensor_bytes():
+        gc.collect()
+        return sum(t.numel() * t.element_size() for t in gc.get_objects() if type(t) is torch.Tensor)
+
+    def node(swarm):
+        model = nn.ParameterList(torch.zeros(1000) for _ in range(40))
+        optimizer, sizes = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm), []
+        for _ in range(5):
+            optimizer.zero_grad()
+            sum(parameter.sum() for parameter in model).backward()
+            sizes.append(tensor_bytes())
+            optimizer.step()
+        optimizer.leave()
+        return (sizes[-1] - sizes[1]) / 160000
+
+    for vectors in run(node, exact_swarm(method=method, part=4000)):
+        assert 0 < vectors < 0.2
 
 
 @pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])

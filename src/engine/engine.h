@@ -28,6 +28,7 @@ typedef struct {
     int ring;        /* the nodes add their messages around a ring */
     int common;      /* all nodes have the same model */
     int uniform;     /* all neighbours get every vector */
+    int subtracts;   /* a single layer is reported as the point minus its gradient (p2pi_engine_gradient) */
     size_t messages; /* maximum number of messages in a hop */
     size_t longest;  /* maximum bytes of a message */
     size_t shared;   /* bytes of p2pi_engine_shared_export */
@@ -68,7 +69,10 @@ void p2pi_engine_round(p2pi_engine *self, uint32_t round);
 p2p_status p2pi_engine_next(p2pi_engine *self, p2pi_task *task);
 /** Returns 0 if p2pi_engine_next would return P2PI_TASK_TIME again: a gradient or a filter is not ready. */
 int p2pi_engine_ready(const p2pi_engine *self);
-/** Report that a layer of the gradient is final. SIZE_MAX: all layers. */
+/**
+ * Report that a layer of the gradient is final. SIZE_MAX: all layers. With traits.subtracts, a driver that reports single
+ * layers must report all layers singly. Their entries then stay unchanged until the last report.
+ */
 void p2pi_engine_gradient(p2pi_engine *self, size_t layer);
 
 /**

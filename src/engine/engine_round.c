@@ -143,6 +143,18 @@ begin_stage(p2pi_engine *self, p2pi_task *task)
     return ask_gradient(self, first->stage->send_point, task);
 }
 
+/* The driver may read the reported layers until the gradient is complete. */
+static p2p_status
+send_early(p2pi_engine *self, p2pi_part *const *parts, size_t count)
+{
+    p2p_status st;
+
+    p2pi_gradients_lend(&self->gradients, parts, count);
+    st = p2pi_workers_run(self->workers, p2pi_stage_send, parts, count);
+    p2pi_gradients_reclaim(&self->gradients, &self->parts, parts, count);
+    return st;
+}
+
 /* Each thread encodes one part, and these parts travel while the next ones are encoded. A filter waits for all parts. */
 static p2p_status
 encode(p2pi_engine *self)
@@ -156,6 +168,8 @@ encode(p2pi_engine *self)
         count++;
     self->at.encoded += count;
     self->at.action = first->comm.filter == NULL ? P2PI_HAND_OUT : count < left ? P2PI_ENCODE : P2PI_FILTER;
+    if (self->traits.subtracts && self->gradients.pending > 0)
+        return send_early(self, next, count);
     return p2pi_workers_run(self->workers, first->hop == 0 ? p2pi_stage_send : p2pi_stage_next_hop, next, count);
 }
 
@@ -315,10 +329,15 @@ await_messages(p2pi_engine *self, p2pi_task *task)
 
 /* ---- tasks */
 
+/* The parts of later windows subtract now, because p2pi_engine_follow may change x before they send. */
 void
 p2pi_engine_gradient(p2pi_engine *self, size_t layer)
 {
+    const int subtracts = self->traits.subtracts && layer != SIZE_MAX && self->gradients.pending > 0;
+
     p2pi_gradients_report(&self->gradients, layer);
+    if (subtracts && self->gradients.pending == 0)
+        p2pi_gradients_subtract(&self->parts);
 }
 
 int

@@ -149,3 +149,39 @@ p2pi_gradients_cover(const p2pi_gradients *self, const p2pi_part *part)
     p2p_problem_layers(self->problem, &layers, &layer);
     return self->pending < layers && layer[self->pending].offset <= offset_of(self, part);
 }
+
+/* ---- gradients as differences */
+
+/* The point is the iterate, so `joined` is free. */
+void
+p2pi_gradients_lend(const p2pi_gradients *self, p2pi_part *const *parts, size_t count)
+{
+    for (size_t i = 0, used = 0; i < count; used += parts[i++]->context.g.dim) {
+        p2p_context *m = &parts[i]->context;
+        const p2p_vec g = p2pi_slice(self->joined, used, m->g.dim);
+
+        p2p_vec_sub(g, p2p_view_of(m->x), p2p_view_of(m->g));
+        m->g = g;
+    }
+}
+
+/* A part has the same offset in x and in g. */
+void
+p2pi_gradients_reclaim(const p2pi_gradients *self, const p2pi_parts *all, p2pi_part *const *parts, size_t count)
+{
+    const char *x = all->at[all->count - 1]->context.x.data;
+
+    for (size_t i = 0; i < count; i++)
+        parts[i]->context.g.data = (char *)self->g.data + ((char *)parts[i]->context.x.data - x);
+}
+
+void
+p2pi_gradients_subtract(const p2pi_parts *parts)
+{
+    for (size_t i = 0; i < parts->count; i++) {
+        const p2p_context *m = &parts->at[i]->context;
+
+        if (parts->at[i]->has_gradient)
+            p2p_vec_sub(m->g, p2p_view_of(m->x), p2p_view_of(m->g));
+    }
+}

@@ -10,7 +10,7 @@ typedef struct {
     p2p_batch batch;
     size_t *samples; /* of a minibatch */
     p2p_vec g;
-    p2p_vec joined; /* with several parts: their points */
+    p2p_vec joined; /* with several parts: their points, or the memory of p2pi_gradients_lend */
     uint8_t *final; /* for each layer; NULL: the problem computes the gradients */
     size_t pending; /* the layers from this one on are final */
     int timed;
@@ -28,5 +28,14 @@ p2p_status p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2p
 void p2pi_gradients_report(p2pi_gradients *self, size_t layer);
 /** Returns 1 if the gradient is final in this part and in all later layers. */
 int p2pi_gradients_cover(const p2pi_gradients *self, const p2pi_part *part);
+
+/* ---- with the trait `subtracts` (engine.h), g holds the point minus the gradient */
+
+/** Give these parts their gradients in temporary memory, which all calls share. g does not change. */
+void p2pi_gradients_lend(const p2pi_gradients *self, p2pi_part *const *parts, size_t count);
+/** Let these parts use g again. */
+void p2pi_gradients_reclaim(const p2pi_gradients *self, const p2pi_parts *all, p2pi_part *const *parts, size_t count);
+/** Compute the gradient in g, for all parts that have not used it yet. */
+void p2pi_gradients_subtract(const p2pi_parts *parts);
 
 #endif

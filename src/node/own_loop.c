@@ -118,9 +118,12 @@ static void
 pass_layer(p2pi_own_loop *self, size_t i, p2pi_machine *machine)
 {
     const p2p_vec g = layer_of(self->g, &self->layers[i]);
+    const p2p_view x = p2p_view_of(layer_of(self->x, &self->layers[i]));
 
-    if (is_in_place(self))
-        p2p_vec_sub(g, p2p_view_of(g), p2p_view_of(layer_of(self->x, &self->layers[i])));
+    if (p2pi_machine_subtracts(machine))
+        p2p_vec_copy(g, x);
+    else if (is_in_place(self))
+        p2p_vec_sub(g, p2p_view_of(g), x);
     self->awaited[i] = 0;
     p2pi_machine_gradient(machine, i);
 }
@@ -167,4 +170,13 @@ p2pi_own_loop_take(p2pi_own_loop *self, size_t layer, p2pi_machine *machine)
     if (!self->awaited[layer])
         return p2p_fail(P2P_EINVAL, "layer %zu is not awaited: report it once after each P2P_EVENT_GRADIENT", layer);
     return take_layers(self, layer, layer + 1, machine);
+}
+
+p2p_view
+p2pi_own_loop_reported(const p2pi_own_loop *self, size_t layer, const p2pi_machine *machine)
+{
+    if (layer >= self->layer_count || self->awaited[layer] || memchr(self->awaited, 1, self->layer_count) == NULL ||
+        !p2pi_machine_subtracts(machine))
+        return (p2p_view){ 0 };
+    return p2p_view_of(layer_of(self->g, &self->layers[layer]));
 }

@@ -27,5 +27,7 @@ void p2pi_own_loop_ask(p2pi_own_loop *self);
 int p2pi_own_loop_awaits_all(const p2pi_own_loop *self);
 /** Pass a layer of the gradient to the machine. P2P_ALL_LAYERS: all awaited layers. P2P_EINVAL, P2P_EDIVERGED. */
 p2p_status p2pi_own_loop_take(p2pi_own_loop *self, size_t layer, p2pi_machine *machine);
+/** As p2p_node_reported. */
+p2p_view p2pi_own_loop_reported(const p2pi_own_loop *self, size_t layer, const p2pi_machine *machine);
 
 #endif

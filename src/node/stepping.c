@@ -241,6 +241,15 @@ p2p_node_layer(p2p_node *self, size_t layer)
     return P2P_OK;
 }
 
+p2p_view
+p2p_node_reported(p2p_node *self, size_t layer)
+{
+    if (check_call(self, NULL, __func__) != P2P_OK)
+        return (p2p_view){ 0 };
+    P2PI_TURN(self->turns);
+    return p2pi_own_loop_reported(&self->own, layer, self->driver.machine);
+}
+
 p2p_status
 p2p_node_next(p2p_node *self, double seconds, p2p_event *event)
 {

@@ -3,19 +3,23 @@
 When the gradients of a bucket are final, a copy of the optimizer predicts its new values, and the node sends them. The
 real step follows as usual. The first prediction is only a rehearsal. If the program changes the gradients or a
 prediction is wrong, the overlap ends. The next round then sends the error of the prediction.
+
+With most methods, the node still has the sent values after the step. The predictions then need no memory of their own.
 """
 
 import collections
+import contextlib
 import copy
 import functools
+import hashlib
 import logging
-from typing import Any, Sequence
+from typing import Any, Iterator, Sequence
 
 import torch
 
 from ..errors import Diverged
 from ..node import Node
-from ._vector import Layer
+from ._vector import Layer, bytes_of
 
 _logger = logging.getLogger("p2popt")
 
@@ -37,9 +41,14 @@ class _Scratch:
     def __init__(self) -> None:
         self._memory, self._used = torch.empty(0, dtype=torch.uint8, device="cpu"), 0
 
-    def reset(self) -> None:
-        """End the life of all copies."""
-        self._used = 0
+    @contextlib.contextmanager
+    def scope(self) -> Iterator[None]:
+        """The copies that are made in this block live until its end."""
+        used = self._used
+        try:
+            yield
+        finally:
+            self._used = used
 
     def copy(self, value: Any) -> Any:
         if not isinstance(value, torch.Tensor):
@@ -55,23 +64,26 @@ class _Scratch:
 
 
 def _predict(
-    optimizer: torch.optim.Optimizer, parameters: list[torch.Tensor], values: list[torch.Tensor], scratch: _Scratch
-) -> None:
-    """Write the parameters after a step into `values`, without a change of the optimizer."""
-    twins = {parameter: value.copy_(parameter.data).detach() for parameter, value in zip(parameters, values)}
+    optimizer: torch.optim.Optimizer, parameters: list[torch.Tensor], scratch: _Scratch
+) -> list[torch.Tensor]:
+    """Return the parameters after a step, without a change of the optimizer."""
+    twins = {parameter: scratch.copy(parameter.data) for parameter in parameters}
     groups = [
         {**group, "params": [twins[p] for p in group["params"] if p in twins]} for group in optimizer.param_groups
     ]
-    scratch.reset()
     state: Any = collections.defaultdict(dict)
-    for parameter, twin in twins.items():
-        twin.grad = scratch.copy(parameter.grad)
-        state[twin] = {key: scratch.copy(value) for key, value in optimizer.state.get(parameter, {}).items()}
-    shadow = object.__new__(type(optimizer))
-    shadow.__setstate__({"defaults": optimizer.defaults, "state": state, "param_groups": groups})
-    shadow.step()
-    for value, twin in zip(values, twins.values()):
-        value.data = twin.data  # an optimizer may replace the memory
+    with scratch.scope():
+        for parameter, twin in twins.items():
+            twin.grad = scratch.copy(parameter.grad)
+            state[twin] = {key: scratch.copy(value) for key, value in optimizer.state.get(parameter, {}).items()}
+        shadow = object.__new__(type(optimizer))
+        shadow.__setstate__({"defaults": optimizer.defaults, "state": state, "param_groups": groups})
+        shadow.step()
+    return [twin.data for twin in twins.values()]
+
+
+def _digest(tensor: torch.Tensor) -> bytes:
+    return hashlib.sha256(bytes_of(tensor).data).digest()
 
 
 def _version(parameter: torch.Tensor) -> int | None:
@@ -84,8 +96,9 @@ class Overlap:
         self._optimizer, self._node, self._layers, self._buckets = optimizer, node, layers, buckets
         self._counts: collections.Counter[int] = collections.Counter()  # gradients of each bucket in this step
         self._expected: collections.Counter[int] = collections.Counter()  # their maximum in earlier steps
-        self._predictions: list[tuple[torch.Tensor, torch.Tensor, int | None]] = []
-        self._values: dict[range, list[torch.Tensor]] = {}  # reused, because new tensors fragment the heap
+        self._versions: dict[int, int | None] = {}  # of the gradient of each layer that is predicted in this step
+        self._digests: dict[int, bytes] = {}  # of the predictions of the rehearsal
+        self._copies: dict[int, torch.Tensor] = {}  # of sent layers that the node does not keep
         self._scratch = _Scratch()
         self._sends = False
         self._hooks: list[tuple[Any, Any]] = []
@@ -108,54 +121,68 @@ class Overlap:
 
     def _finish(self, bucket: range) -> None:
         parameters = [self._layers[index].parameter for index in bucket]
-        if not self._values:
-            self._values = {b: [torch.empty_like(self._layers[i].parameter) for i in b] for b in self._buckets}
-        values = self._values[bucket]
-        try:
-            _predict(self._optimizer, parameters, values, self._scratch)
-        except Exception as error:
-            return self._give_up(f"the optimizer cannot update single layers ({error!r})")
-        for index, parameter, value in zip(bucket, parameters, values):
-            if not self._sends or self._send(index, value):
-                self._predictions.append((parameter, value, _version(parameter)))
+        with self._scratch.scope():
+            try:
+                values = _predict(self._optimizer, parameters, self._scratch)
+            except Exception as error:
+                return self._give_up(f"the optimizer cannot update single layers ({error!r})")
+            for index, parameter, value in zip(bucket, parameters, values):
+                if not self._sends:
+                    self._digests[index] = _digest(value)
+                if not self._sends or self._send(index, value):
+                    self._versions[index] = _version(parameter)
 
     def _send(self, index: int, value: torch.Tensor) -> bool:
         layer = self._layers[index]
-        self._scratch.reset()
-        point = self._scratch.copy(layer.piece)
-        try:
-            layer.store(value)
-            self._node.layer(index)
-            return True
-        except Diverged:
-            return False
-        finally:
-            layer.piece.copy_(point)
+        with self._scratch.scope():
+            point = self._scratch.copy(layer.piece)
+            try:
+                layer.store(value)
+                self._node.layer(index)
+                if index in self._copies:
+                    self._copies[index].copy_(layer.piece)
+                elif self._node._reported(index) is None:
+                    self._copies[index] = layer.piece.clone()
+                return True
+            except Diverged:
+                return False
+            finally:
+                layer.piece.copy_(point)
+
+    def _errors(self) -> Iterator[tuple[torch.Tensor, torch.Tensor]]:
+        for index in self._versions:
+            layer = self._layers[index]
+            sent = self._copies[index] if index in self._copies else torch.from_numpy(self._node._reported(index))
+            if not torch.equal(layer.piece, sent.view_as(layer.piece)):
+                yield layer.parameter, (layer.piece - sent.view_as(layer.piece)).to(layer.parameter.device)
 
     def _give_up(self, reason: str) -> None:
         _logger.log(logging.WARNING if self._sends else logging.INFO, "no overlap with backward(): %s", reason)
         self._buckets = []
 
     def before_step(self) -> None:
-        if any(version != _version(parameter) for parameter, _, version in self._predictions):
+        if any(version != _version(self._layers[index].parameter) for index, version in self._versions.items()):
             self._give_up("the gradients change afterwards, as with clipping or loss scaling")
 
     def settle(self) -> list[tuple[torch.Tensor, torch.Tensor]]:
-        """End a round. Return each parameter that was sent with a wrong value, and its error."""
-        errors = [(p, p.data - value) for p, value, _ in self._predictions if not torch.equal(p.data, value)]
-        if errors and self._buckets:
+        """End a round. x has the new values. Return each parameter that was sent with a wrong value, and its error."""
+        errors = list(self._errors()) if self._sends else []
+        if self._buckets and (
+            errors or any(_digest(self._layers[i].parameter) != d for i, d in self._digests.items())
+        ):
             self._give_up("the step differs from its prediction")
-        sent, self.armed = self._sends, False
-        self._sends |= bool(self._predictions)
+        self.armed = False
+        self._sends |= bool(self._versions)
         self._expected |= self._counts
         self._counts.clear()
-        self._predictions.clear()
+        self._versions.clear()
+        self._digests.clear()
         if not self._buckets:
             self.close()
-        return errors if sent else []
+        return errors
 
     def close(self) -> None:
-        self._values.clear()
+        self._copies.clear()
         self._scratch = _Scratch()
         while self._hooks:
             self._hooks.pop()[1].remove()

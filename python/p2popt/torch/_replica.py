@@ -113,9 +113,12 @@ class Replica:
         separate = self._vector.separate()
         for layer in separate:
             layer.store(layer.parameter.data)
+        errors = self.overlap.settle() if self.overlap else ()
         self.running = self.node.next()
         for layer in separate:
             layer.load()
+        for parameter, error in errors:
+            parameter.data.add_(error)
 
     def watch_backward(self, optimizer: torch.optim.Optimizer) -> None:
         """Install the hooks, if the node sends the model in parts."""
@@ -132,11 +135,8 @@ class Replica:
 
     def exchange(self) -> None:
         """Send the change of the model since the last round, and get the next model."""
-        errors = self.overlap.settle() if self.overlap else ()
         self.steps = 0
         self._advance()
-        for parameter, error in errors:
-            parameter.data.add_(error)
         if self.running:
             self._statistics.average(self.node)
 

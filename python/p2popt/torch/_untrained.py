@@ -8,12 +8,9 @@ import torch
 
 from ..errors import Refused
 from ..node import Node
+from ._vector import bytes_of
 
 _DIGEST = hashlib.sha256().digest_size
-
-
-def _bytes_of(tensor: torch.Tensor) -> np.ndarray:
-    return tensor.data.cpu().contiguous().reshape(-1).view(torch.uint8).numpy()
 
 
 class Constants:
@@ -28,11 +25,11 @@ class Constants:
         """Return the kept data. They have only the digest if the values exceed `limit` bytes."""
         digest = hashlib.sha256()
         for tensor in self._tensors.values():
-            digest.update(_bytes_of(tensor).data)
+            digest.update(bytes_of(tensor).data)
         self._digest = digest.digest()
         if _DIGEST + sum(self._sizes) > limit:
             return self._digest
-        return b"".join([self._digest, *(_bytes_of(tensor).data for tensor in self._tensors.values())])
+        return b"".join([self._digest, *(bytes_of(tensor).data for tensor in self._tensors.values())])
 
     def unpack(self, kept: bytes) -> None:
         """Take the values of the swarm."""

@@ -65,6 +65,10 @@ class Vector:
         return [layer for layer in self.layers if layer.parameter.data_ptr() != layer.address]
 
 
+def bytes_of(tensor: torch.Tensor) -> np.ndarray:
+    return tensor.data.cpu().contiguous().reshape(-1).view(torch.uint8).numpy()
+
+
 def _storage(tensor: torch.Tensor) -> int:
     """Return the address at which the storage of a dense tensor begins."""
     return tensor.data_ptr() - tensor.storage_offset() * tensor.element_size()

@@ -38,7 +38,7 @@ start(choco *self, p2p_context *m, unsigned flags)
         return st; /* momentum multiplies the effect of a step by 1 / (1 - momentum) */
     m->decay = m->step * m->setting->convexity / 2;
     m->by_parts = self->local == 1;
-    m->send_can_wait = 1;
+    m->send_can_wait = m->discards_gradient = 1;
     m->checks_gradient = !self->delay;
     p2p_repeat(m, (size_t)self->local);
     return p2pi_open_references(m, "e", 1, c.flags | flags, &self->e);

@@ -187,6 +187,7 @@ cold_start(void *self, p2p_context *m)
     p2p_status st;
 
     m->by_parts = m->checks_gradient = 1;
+    m->discards_gradient = (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES) != 0;
     if ((st = choose_gains(self, m, &c, 0)) != P2P_OK ||
         (st = p2p_auto_step(m, step_factor(self, m->setting, c.loss), 2)) != P2P_OK)
         return st;
@@ -256,13 +257,20 @@ optimistic_operator(cold *self, p2p_context *m)
     return p2p_view_of(self->ahead);
 }
 
+/* y replaces the gradient, so that x is an iterate at all times. A program with its own model does not need that. */
+static p2p_vec
+y_of(const p2p_context *m)
+{
+    return m->discards_gradient ? m->x : m->g;
+}
+
 static p2p_status
 cold_send(void *instance, p2p_context *m)
 {
     cold *self = instance;
     const p2p_view g = self->last.data != NULL ? optimistic_operator(self, m) : p2p_view_of(m->g);
 
-    return p2p_send_step(m, self->e, g, p2p_duals_sum(m, self->d), m->g); /* y replaces the gradient */
+    return p2p_send_step(m, self->e, g, p2p_duals_sum(m, self->d), y_of(m));
 }
 
 static p2p_status
@@ -270,7 +278,7 @@ cold_receive(void *instance, p2p_context *m)
 {
     cold *self = instance;
     p2p_status st =
-        p2p_laplacian_into(m, self->e, self->dual / m->step, self->d, p2p_view_of(m->g), -self->gossip, m->x);
+        p2p_laplacian_into(m, self->e, self->dual / m->step, self->d, p2p_view_of(y_of(m)), -self->gossip, m->x);
 
     if (st == P2P_OK && (st = p2p_prox(m, m->step, m->x)) == P2P_OK)
         p2pi_restart_end_round(&self->restart, m);

@@ -54,6 +54,7 @@ start_levels(void *instance, p2p_context *m)
     const p2p_status st = p2pi_levels_start(&self->levels, m, &self->options, p2pi_up_spec(&self->base, m));
 
     self->base.gradients = self->levels.tau;
+    m->discards_gradient = self->levels.tau == 1;
     return st;
 }
 

@@ -98,6 +98,7 @@ make_direction(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
         return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->out);
     self->opening.flags |= p2pi_is_summed(self, m) ? P2P_SUM_ONLY : 0;
     self->out = m->g;
+    m->discards_gradient = 1;
     return P2P_OK;
 }
 
