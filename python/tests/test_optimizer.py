@@ -203,7 +203,7 @@ def test_the_overlap_keeps_no_copy_of_the_model(method):
 
     def node(swarm):
         model = nn.ParameterList(torch.zeros(1000) for _ in range(40))
-        optimizer, sizes = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm), []
+        optimizer, sizes = (Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm), [])
         for _ in range(5):
             optimizer.zero_grad()
             sum(parameter.sum() for parameter in model).backward()

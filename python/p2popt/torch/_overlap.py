@@ -13,6 +13,7 @@ import copy
 import functools
 import hashlib
 import logging
+import mmap
 from typing import Any, Iterator, Sequence
 
 import torch
@@ -59,7 +60,7 @@ class _Scratch:
         begin, size = self._used, value.numel() * value.element_size()
         self._used += size + -size % 64
         if self._used > len(self._memory):
-            self._memory = self._memory.new_empty(2 * self._used)
+            self._memory = torch.frombuffer(mmap.mmap(-1, 2 * self._used, mmap.MAP_PRIVATE), dtype=torch.uint8)
         return self._memory[begin : begin + size].view(value.dtype).view(value.shape).copy_(value.detach())
 
 
@@ -93,12 +94,13 @@ def _version(parameter: torch.Tensor) -> int | None:
 class Overlap:
     def __init__(self, optimizer: torch.optim.Optimizer, node: Node, layers: Sequence[Layer], buckets: list[range]):
         self.armed = False  # the next step ends a round
-        self._optimizer, self._node, self._layers, self._buckets = optimizer, node, layers, buckets
+        self._optimizer, self._node, self._layers, self._buckets = (optimizer, node, layers, buckets)
         self._counts: collections.Counter[int] = collections.Counter()  # gradients of each bucket in this step
         self._expected: collections.Counter[int] = collections.Counter()  # their maximum in earlier steps
         self._versions: dict[int, int | None] = {}  # of the gradient of each layer that is predicted in this step
         self._digests: dict[int, bytes] = {}  # of the predictions of the rehearsal
         self._copies: dict[int, torch.Tensor] = {}  # of sent layers that the node does not keep
+        self._node_keeps: bool | None = None
         self._scratch = _Scratch()
         self._sends = False
         self._hooks: list[tuple[Any, Any]] = []
@@ -139,15 +141,21 @@ class Overlap:
             try:
                 layer.store(value)
                 self._node.layer(index)
-                if index in self._copies:
-                    self._copies[index].copy_(layer.piece)
-                elif self._node._reported(index) is None:
-                    self._copies[index] = layer.piece.clone()
+                self._remember(index)
                 return True
             except Diverged:
                 return False
             finally:
                 layer.piece.copy_(point)
+
+    def _remember(self, index: int) -> None:
+        """The node is asked only once, because the call waits until it has encoded the layer."""
+        if self._node_keeps is None:
+            self._node_keeps = self._node._reported(index) is not None
+        if index in self._copies:
+            self._copies[index].copy_(self._layers[index].piece)
+        elif not self._node_keeps:
+            self._copies[index] = self._layers[index].piece.clone()
 
     def _errors(self) -> Iterator[tuple[torch.Tensor, torch.Tensor]]:
         for index in self._versions:
