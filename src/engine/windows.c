@@ -41,6 +41,17 @@ suits_windows(const p2pi_part *part)
     return part->comm.group.sends == NULL || part->comm.group.tracked;
 }
 
+/* A program that updates the model itself has a model and a gradient besides the vectors of the node. */
+static double
+bytes_of_unit(const p2pi_engine_config *config, double vector)
+{
+    enum { FEW_CHUNKS = 8 }; /* their memory is not worth more hops */
+
+    if (!(p2p_problem_flags(config->problem) & P2P_PROBLEM_UPDATES))
+        return vector;
+    return fmax(vector / 4, fmin(vector, FEW_CHUNKS * (double)config->chunk));
+}
+
 void
 p2pi_windows_choose(const p2pi_parts *parts, const p2pi_engine_config *config)
 {
@@ -52,7 +63,7 @@ p2pi_windows_choose(const p2pi_parts *parts, const p2pi_engine_config *config)
         unit += (double)p2pi_bytes_of(parts->at[i]->context.x);
         total += bytes_of_part(parts->at[i]);
     }
-    unit /= (double)p2pi_group_largest_degree(&parts->at[0]->comm.group) + 1;
+    unit = bytes_of_unit(config, unit) / ((double)p2pi_group_largest_degree(&parts->at[0]->comm.group) + 1);
     capacity = (total <= only_window * unit ? only_window : first_window) * unit;
     for (size_t i = 0; i < parts->count; i++) {
         const double bytes = bytes_of_part(parts->at[i]);

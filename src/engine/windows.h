@@ -2,8 +2,9 @@
  * A window is a run of parts (part.h) that share their hops. It completes a stage before the next window sends.
  *
  * A neighbour is at most one hop ahead, so a node holds the messages of at most two windows. Their size is chosen so
- * that these messages fill about three vectors, for any number of neighbours. The first window is the largest one,
- * because it travels during the gradient. All nodes have the same windows, and most swarms need only one.
+ * that these messages fill about three vectors, for any number of neighbours. With P2P_PROBLEM_UPDATES, they fill a
+ * quarter of that. The first window is the largest one, because it travels during the gradient. All nodes have the same
+ * windows, and most swarms need only one.
  */
 #ifndef P2PI_WINDOWS_H
 #define P2PI_WINDOWS_H

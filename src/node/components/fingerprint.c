@@ -106,7 +106,10 @@ add_fixed(p2pi_hello *hello, const p2pi_facts *node, p2p_problem *problem)
     return v->part != P2P_AUTO_INT ? p2pi_hello_add(hello, "part", "%lld", (long long)v->part) : P2P_OK;
 }
 
-/* The spec of a built-in problem determines its layers. Those of a program must be compared. */
+/*
+ * The spec of a built-in problem determines its layers. Those of a program must be compared, and so must
+ * P2P_PROBLEM_UPDATES, which changes the windows.
+ */
 static p2p_status
 add_layers(p2pi_hello *hello, const p2p_problem *problem)
 {
@@ -117,7 +120,8 @@ add_layers(p2pi_hello *hello, const p2p_problem *problem)
         return P2P_OK;
     for (size_t i = 0; i < problem->layer_count; i++)
         hash = ((hash ^ problem->layers[i].rows) * prime ^ problem->layers[i].cols) * prime;
-    return p2pi_hello_add(hello, "model", "%zu layers, hash of their shapes %016llx", problem->layer_count, hash);
+    return p2pi_hello_add(hello, "model", "%zu layers%s, hash of their shapes %016llx", problem->layer_count,
+                          p2p_problem_flags(problem) & P2P_PROBLEM_UPDATES ? " updated in place" : "", hash);
 }
 
 /* Settings that may differ when a run resumes. */

@@ -313,6 +313,27 @@ START_TEST(reported_layers_can_be_read_back_and_give_the_same_result)
 }
 END_TEST
 
+static int refused;
+
+static void
+note_refusal(void *user, int level, size_t rank, const char *line)
+{
+    (void)user, (void)level, (void)rank;
+    refused |= strstr(line, "updated in place") != NULL;
+}
+
+/* Their windows would differ. */
+START_TEST(updates_in_place_and_gradients_do_not_mix)
+{
+    DESCRIBE("method", "dgd:step=1", "topology", "complete");
+    programs[0].config.on_log = programs[1].config.on_log = note_refusal;
+    ck_ok(open_in_place(&programs[0]));
+    ck_ok(open_own(&programs[1]));
+    for (size_t i = 0; !refused; i++)
+        ck_assert_int_eq(p2p_node_next(programs[i % 2].node, 0.001, NULL), P2P_ETIMEDOUT);
+}
+END_TEST
+
 static double mean_rank[NODES];
 
 static void
@@ -447,6 +468,7 @@ own_loop_suite(void)
     tcase_add_loop_test(tc, pairwise_uses_each_gradient_once, 0, 2);
     tcase_add_test(tc, an_optimiser_of_the_program_updates_x_in_place);
     tcase_add_loop_test(tc, reported_layers_can_be_read_back_and_give_the_same_result, 0, 12);
+    tcase_add_test(tc, updates_in_place_and_gradients_do_not_mix);
     tcase_add_test(tc, own_loops_share_the_first_model_an_option_and_a_mean);
     tcase_add_loop_test(tc, a_blocking_mean_includes_the_nodes_that_ask, 0, 2);
     tcase_add_test(tc, timeouts_and_refused_gradients_do_not_change_the_result);

@@ -368,6 +368,35 @@ START_TEST(two_hops_hold_at_most_three_vectors)
 }
 END_TEST
 
+START_TEST(two_hops_of_updates_hold_less_than_one_vector)
+{
+    const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    const p2p_problem_vt table = { sizeof table, &layer, 1, .flags = P2P_PROBLEM_UPDATES, .grad = gradient };
+    p2pi_engine_config config;
+    size_t sent = 0, first = 0;
+    p2pi_task task;
+
+    for (size_t i = 0; i < NODES; i++) {
+        p2p_problem_destroy(&problems[i]);
+        ck_ok(p2p_problem_callback(&problems[i], &table, &problems[i], P2P_F64));
+    }
+    config = on("complete", "sgd:step=0.1", "identity");
+    config.chunk = WIDTH * sizeof(double);
+    ck_ok(start(&one, config, 0, 1));
+    p2pi_engine_round(one.engines[0], 0);
+    do {
+        ck_ok(p2pi_engine_next(one.engines[0], &task));
+        if (task.kind != P2PI_TASK_LISTEN)
+            continue;
+        ck_assert_uint_lt(NODES * (first + (sent > 0 ? task.number : 0)), LAYERS);
+        first = sent == 0 ? task.number : first;
+        sent += task.number;
+        ck_ok(p2pi_engine_close(one.engines[0]));
+    } while (task.kind != P2PI_TASK_NONE);
+    ck_assert(sent == LAYERS && NODES * first < LAYERS);
+}
+END_TEST
+
 START_TEST(windows_keep_delays_and_clipping)
 {
     static const char *const methods[] = { "sgd:step=0.1,delay=1", "choco:delay=1", "sgd:step=0.1,clip-value=0.1",
@@ -602,6 +631,7 @@ parts_suite(void)
     tcase_add_test(tc, a_failure_within_a_hop_keeps_the_optimum);
     tcase_add_loop_test(tc, an_infinite_gradient_in_a_chunk_is_named_in_its_round, 0, 7);
     tcase_add_loop_test(tc, two_hops_hold_at_most_three_vectors, 0, 2);
+    tcase_add_test(tc, two_hops_of_updates_hold_less_than_one_vector);
     tcase_add_loop_test(tc, windows_keep_delays_and_clipping, 0, 4);
     tcase_add_test(tc, messages_go_where_the_driver_wants_them);
     tcase_add_loop_test(tc, a_delay_sends_before_the_gradient, 0, 3);
