@@ -8,6 +8,7 @@ import torch_costs
 import torch_training
 
 SYSTEMS = ["DDP", "DDP+PowerSGD", "p2popt"]
+MEMORY_CASES = [("qinf:bits=4", False), ("qinf:bits=4", True), ("topk:k=1%", True), ("identity", True)]
 SHAPING = "ip link set lo up mtu 1500 && tc qdisc add dev lo root tbf rate 50mbit burst 16kb latency 2s"
 
 
@@ -40,10 +41,10 @@ def costs():
     for tensors in 8, 62, 300:
         row("step of one node", f"{tensors} tensors", torch_costs.step_time(tensors), "us", 50)
     for method, topology, limit in ("sgd", "complete", 4), ("choco", "ring", 6):
-        for overlap in True, False:
-            settings = {"method": method, "topology": topology, "compressor": "qinf:bits=4", "granularity": "layer"}
+        for compressor, overlap in MEMORY_CASES:
+            settings = {"method": method, "topology": topology, "compressor": compressor, "granularity": "layer"}
             vectors = torch_costs.peak_vectors(overlap, **settings)
-            row(f"peak memory, {method}, overlap={overlap}", "65 MB", vectors, "vectors", limit)
+            row(f"peak memory, {method}, {compressor}, overlap={overlap}", "65 MB", vectors, "vectors", limit)
 
 
 PARTS = {
