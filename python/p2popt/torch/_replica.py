@@ -7,6 +7,7 @@ from typing import Any
 
 import torch
 
+from .._library import lib
 from ..errors import NotSupported, RunEnded
 from ..node import Node
 from ..swarm import Swarm
@@ -104,15 +105,20 @@ class Replica:
             self._advance()
         if self.running:
             # One node gives the first values, because a mean would shrink buffers with random constants.
-            self._statistics.average(self.node, contributes=not joins and self.node.swarm.rank == 0)
+            # A robust mean would drop a single contribution, so all nodes contribute to it.
+            gives = self.node.swarm.rank == 0 or lib.p2p_swarm_tolerated(self.node.swarm.handle) > 0
+            self._statistics.average(self.node, contributes=gives and not joins)
 
     def _advance(self) -> None:
         separate = self._vector.separate()
         for layer in separate:
             layer.store(layer.parameter.data)
+        errors = self.overlap.settle() if self.overlap else ()
         self.running = self.node.next()
         for layer in separate:
             layer.load()
+        for parameter, error in errors:
+            parameter.data.add_(error)
 
     def watch_backward(self, optimizer: torch.optim.Optimizer) -> None:
         """Install the hooks, if the node sends the model in parts."""
@@ -129,11 +135,8 @@ class Replica:
 
     def exchange(self) -> None:
         """Send the change of the model since the last round, and get the next model."""
-        errors = self.overlap.settle() if self.overlap else ()
         self.steps = 0
         self._advance()
-        for parameter, error in errors:
-            parameter.data.add_(error)
         if self.running:
             self._statistics.average(self.node)
 
