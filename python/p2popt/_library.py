@@ -59,7 +59,7 @@ def reals(values: Any, dtype: Any = None) -> np.ndarray:
 
 def vector(array: np.ndarray, writable: bool = False) -> tuple:
     """Return a p2p_view or a p2p_vec that borrows a C-contiguous array."""
-    return (ffi.from_buffer(array, require_writable=writable), array.size, type_of(array.dtype))
+    return ffi.from_buffer(array, require_writable=writable), array.size, type_of(array.dtype)
 
 
 def array_of(view: Any) -> np.ndarray:

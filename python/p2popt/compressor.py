@@ -44,8 +44,8 @@ class Compressor:
         shape = ffi.new("p2p_shape *", {"dim": dim, "type": type_of(dtype), "nodes": nodes})
         self.handle = new("p2p_compressor", lib.p2p_compressor_new, spec.encode(), shape)
         constants = lib.p2p_compressor_constants_of(self.handle)
-        self.spec, self.dim, self.dtype = (text(lib.p2p_compressor_spec(self.handle)), dim, np.dtype(dtype))
-        self.bound, self.omega, self.delta = (lib.p2p_compressor_bound(self.handle), constants.omega, constants.delta)
+        self.spec, self.dim, self.dtype = text(lib.p2p_compressor_spec(self.handle)), dim, np.dtype(dtype)
+        self.bound, self.omega, self.delta = lib.p2p_compressor_bound(self.handle), constants.omega, constants.delta
         self._env = ffi.new("p2p_env *", {"seed": seed, "scale": scale})
         self._buffer = ffi.from_buffer("uint8_t[]", np.empty(self.bound, np.uint8))
 

@@ -55,7 +55,7 @@ class Result:
     def __init__(self, run: SwarmRun, objective: Objective, swarm: Swarm) -> None:
         last = run.rows[-1]
         self.x, self.end, self.method = run.x, run.end, run.parameters
-        self.value, self.residual, self.seconds = (last["value"], last["residual"], last["seconds"])
+        self.value, self.residual, self.seconds = last["value"], last["residual"], last["seconds"]
         self.rounds, self.bits = last["round"], last["bits_per_node"]
         self._rows, self._objective = run.rows, objective
         self._label = f"{swarm['method']}, {swarm['compressor']}"

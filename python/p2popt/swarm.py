@@ -75,7 +75,7 @@ class Swarm:
             self.handle = new("p2p_swarm", lib.p2p_swarm_read, os.fsencode(file))
         for name, value in settings.items():
             check(lib.p2p_swarm_set(self.handle, _key(name), _value(value)))
-        for endpoint in ([ffi.NULL] * nodes if isinstance(nodes, int) else map(str.encode, nodes)):
+        for endpoint in [ffi.NULL] * nodes if isinstance(nodes, int) else map(str.encode, nodes):
             check(lib.p2p_swarm_add(self.handle, endpoint, ffi.NULL))
 
     @classmethod

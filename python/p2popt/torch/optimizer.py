@@ -56,7 +56,7 @@ class Optimizer(torch.optim.Optimizer):
         buffers: Literal["mean", "local"] = "mean",
         overlap: bool = True,
     ) -> None:
-        for value, kind in ((optimizer, torch.optim.Optimizer), (model, torch.nn.Module), (swarm, Swarm)):
+        for value, kind in (optimizer, torch.optim.Optimizer), (model, torch.nn.Module), (swarm, Swarm):
             if not isinstance(value, kind):
                 raise TypeError(f"argument of type {type(value).__name__}: expected {kind.__name__}")
         if not isinstance(every, int) or every < 1:
