@@ -230,7 +230,7 @@ enum {
      */
     P2P_RELAY = 2048,
     /* No p2p_sent. With P2P_GOSSIP: only Laplacians in `receive`, so swarm key `state` applies. With P2P_SUMMED: the
-     * sent vector does not change before `receive`, which calls p2p_receive once. */
+     * method does not change the sent vector before `receive`, which calls p2p_receive once. */
     P2P_SUM_ONLY = 4096,
     P2P_UNCHANGED = 8192, /* P2P_GOSSIP: the sent vector does not change before it is mixed, which saves a pass */
     P2P_WIDENS = 16384, /* p2p_range: a node widens its range if its reference cannot follow, also without failures */

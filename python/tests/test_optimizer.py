@@ -2,6 +2,7 @@
 
 import gc
 import io
+import logging.handlers
 
 import numpy as np
 import pytest
@@ -203,7 +204,7 @@ def test_the_overlap_keeps_no_copy_of_the_model(method):
 
     def node(swarm):
         model = nn.ParameterList(torch.zeros(1000) for _ in range(40))
-        optimizer, sizes = (Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm), [])
+        optimizer, sizes = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm), []
         for _ in range(5):
             optimizer.zero_grad()
             sum(parameter.sum() for parameter in model).backward()
@@ -377,6 +378,22 @@ def test_a_robust_swarm_starts_with_common_buffers():
         return model.frequencies.tolist()
 
     assert run(node, exact_swarm(4, method="dqsgd", aggregator="median")) == [[2.5] * 3] * 4
+
+
+@pytest.mark.parametrize("values", [[1, 2, 3, 4], [1, 1, 1, 4]])
+def test_a_robust_swarm_warns_of_frozen_parameters_that_stay_different(values):
+    def node(swarm):
+        model, warnings = network(), logging.handlers.BufferingHandler(100)
+        model.frozen = nn.Parameter(torch.tensor(float(values[swarm.rank])), requires_grad=False)
+        logging.getLogger("p2popt").addHandler(warnings)
+        optimizer = Optimizer(momentum(model), model, swarm)
+        optimizer.connect()
+        optimizer.mean(0)
+        optimizer.leave()
+        return model.frozen.item(), any("frozen parameters" in record.getMessage() for record in warnings.buffer)
+
+    expected = [(1, False)] * 4 if values[1] == 1 else [(value, True) for value in values]
+    assert run(node, exact_swarm(4, method="dqsgd", aggregator="median")) == expected
 
 
 def test_local_buffers_differ():

@@ -4,6 +4,7 @@
 #include "collective/all_reduce.h"
 #include "collective/encoding.h"
 #include "collective/filtering.h"
+#include "compress/collective.h"
 #include "compress/kernels/compress_kernels.h"
 
 #include <stdio.h>
@@ -77,7 +78,7 @@ summed_open(p2p_collective *c, const p2p_collective_config *config)
     return p2pi_encoding_open_memory(c, config);
 }
 
-/* Only hop 0 reads x. */
+/* Only hop 0 gets x. */
 static p2p_status
 send_layers(p2p_collective *c, size_t hop, p2p_view x)
 {
@@ -101,6 +102,14 @@ needs_own_message(const p2p_collective *c)
     return c->memory == P2P_ERROR || !(c->flags & P2P_SUM_ONLY);
 }
 
+/* A compressor may read x again in a later stage. With `discards_gradient`, the memory of x is gone by then. */
+static int
+outlives_gradient(const p2p_collective *c)
+{
+    return (p2p_problem_flags(c->comm->problem) & P2P_PROBLEM_UPDATES) &&
+           p2pi_collective_most(c->transfers->compressor) > 1;
+}
+
 /* Until the last hop, c->sent is the vector before compression. */
 static p2p_status
 summed_send(p2p_collective *c, p2p_view x, int change)
@@ -109,7 +118,7 @@ summed_send(p2p_collective *c, p2p_view x, int change)
 
     if (x.data == NULL || change || g->chosen != NULL)
         return p2p_fail(P2P_EINVAL, "p2p_send: P2P_SUMMED needs a vector from every node");
-    if (needs_own_message(c)) {
+    if (needs_own_message(c) || outlives_gradient(c)) {
         p2p_vec_copy(c->sent, x);
         x = p2p_view_of(c->sent);
     }

@@ -291,21 +291,39 @@ take_median(p2pi_models *self, int with_own)
     p2pi_vector_without_extremes(vector_at(self, self->chosen), self->rows, count, (count - 1) / 2, self->column);
 }
 
+/* Returns the number of neighbours whose model came with these kept data. */
+static size_t
+count_kept(const p2pi_models *self, const void *kept, size_t len)
+{
+    const size_t at = P2PI_HEADER_BYTES + model_bytes(self->node);
+    size_t equal = 0;
+
+    for (size_t i = 0; i < self->node->near.degree && len > 0; i++) {
+        const p2pi_packet *p = self->of[i].model;
+
+        equal += p != NULL && p->len == at + len && memcmp(p->bytes + at, kept, len) == 0;
+    }
+    return equal;
+}
+
+/* Take the data on which more than `doubted` neighbours agree. */
 static void
 take_kept(p2pi_models *self, size_t doubted)
 {
-    const size_t degree = self->node->near.degree, at = P2PI_HEADER_BYTES + model_bytes(self->node);
+    const size_t at = P2PI_HEADER_BYTES + model_bytes(self->node);
 
-    for (size_t i = 0; i < degree; i++) {
-        const p2pi_packet *a = self->of[i].model, *b;
-        size_t equal = 0;
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        const p2pi_packet *p = self->of[i].model;
 
-        for (size_t k = i; a != NULL && a->len > at && k < degree; k++)
-            equal += (b = self->of[k].model) != NULL && b->len == a->len &&
-                     memcmp(a->bytes + at, b->bytes + at, a->len - at) == 0;
-        if (equal > doubted && p2pi_models_keep(self, a->bytes + at, a->len - at) != P2P_OK)
+        if (p != NULL && count_kept(self, p->bytes + at, p->len - at) > doubted &&
+            p2pi_models_keep(self, p->bytes + at, p->len - at) != P2P_OK)
             p2pi_node_log(self->node, 1, "%s", p2p_last_error());
     }
+    if (self->common_kept && self->kept_len > 0 && self->received > doubted &&
+        count_kept(self, self->kept, self->kept_len) < doubted)
+        p2pi_node_log(self->node, 1,
+                      "the nodes start with different kept data, such as frozen parameters, and a robust swarm "
+                      "trusts no single node: give all nodes the same values");
 }
 
 static int

@@ -287,6 +287,7 @@ START_TEST(reported_layers_can_be_read_back_and_give_the_same_result)
         { "sgd:step=1,clip-value=0.1", "star", "sign", 2 },
         { "sgd:step=0.5,delay=1", "complete", "identity", 2 },
         { "powersgd:step=1", "complete", "auto", 2 },
+        { "qallreduce:step=1", "complete", "auto", 2 },
         { "choco:step=1", "path", "topk:k=50%", 2 },
         { "choco:step=0.5,delay=1", "path", "sign", 2 },
         { "choco:step=1,local=2", "path", "sign", 2 },
@@ -467,7 +468,7 @@ own_loop_suite(void)
     tcase_add_loop_test(tc, a_pause_beyond_the_timeout_loses_no_neighbour, 0, 2);
     tcase_add_loop_test(tc, pairwise_uses_each_gradient_once, 0, 2);
     tcase_add_test(tc, an_optimiser_of_the_program_updates_x_in_place);
-    tcase_add_loop_test(tc, reported_layers_can_be_read_back_and_give_the_same_result, 0, 12);
+    tcase_add_loop_test(tc, reported_layers_can_be_read_back_and_give_the_same_result, 0, 13);
     tcase_add_test(tc, updates_in_place_and_gradients_do_not_mix);
     tcase_add_test(tc, own_loops_share_the_first_model_an_option_and_a_mean);
     tcase_add_loop_test(tc, a_blocking_mean_includes_the_nodes_that_ask, 0, 2);
