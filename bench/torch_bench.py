@@ -40,7 +40,7 @@ def link():
 def costs():
     for tensors in 8, 62, 300:
         row("step of one node", f"{tensors} tensors", torch_costs.step_time(tensors), "us", 50)
-    for method, topology, limit in ("sgd", "complete", 4), ("choco", "ring", 6):
+    for method, topology, limit in ("sgd", "complete", 4), ("choco", "ring", 6), ("cold", "ring", 6):
         for compressor, overlap in MEMORY_CASES:
             settings = {"method": method, "topology": topology, "compressor": compressor, "granularity": "layer"}
             vectors = torch_costs.peak_vectors(overlap, **settings)

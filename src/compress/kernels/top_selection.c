@@ -30,6 +30,13 @@ key_at(p2p_view x, size_t i)
                              : p2pi_top_key_f64(((const double *)x.data)[i]);
 }
 
+/* The lower bits of a key are 0. */
+static unsigned
+unit_of(p2p_dtype type)
+{
+    return type == P2P_F32 ? 33 : 1;
+}
+
 /* The wanted key is number `rank` from the top, among the `count` keys from low to low + span. */
 typedef struct {
     uint64_t low, span;
@@ -60,7 +67,7 @@ narrow(interval v, const uint64_t *key, size_t m, unsigned unit)
 static interval
 kth_largest(const uint64_t *key, size_t m, size_t k, p2p_dtype type)
 {
-    const unsigned unit = type == P2P_F32 ? 33 : 1; /* the lower bits of a key are 0 */
+    const unsigned unit = unit_of(type);
     uint64_t low = UINT64_MAX, high = 0;
     interval v;
 
@@ -88,10 +95,14 @@ likely_threshold(p2p_view x, size_t k, uint64_t *key)
     return kth_largest(key, m, (size_t)rank, x.type).low;
 }
 
-/* The keys are read while their block is in the cache. */
+/*
+ * The keys are read while their block is in the cache. After k candidates, a tie with `least` cannot win. A layer of
+ * zeros therefore needs no memory for all its entries.
+ */
 static size_t
-collect(p2pi_top *self, p2p_view x, uint64_t least)
+collect(p2pi_top *self, p2p_view x, size_t k, uint64_t least)
 {
+    const uint64_t above = least + (UINT64_C(1) << unit_of(x.type));
     size_t m = 0;
 
     for (size_t at = 0; at < x.dim; at += BLOCK) {
@@ -102,6 +113,8 @@ collect(p2pi_top *self, p2p_view x, uint64_t least)
 
         for (; found > 0; found--, m++)
             self->key[m] = key_at(x, self->candidate[m]);
+        if (m >= k && above > least)
+            least = above;
     }
     self->lowest = least;
     return self->count = m;
@@ -114,7 +127,7 @@ p2pi_top_select(p2pi_top *self, p2p_view x, size_t k, uint32_t *index)
     interval v;
 
     for (size_t wanted = k; m < k; wanted *= 4)
-        m = collect(self, x, x.dim >= SAMPLED_DIM ? likely_threshold(x, wanted, self->key) : 0);
+        m = collect(self, x, k, x.dim >= SAMPLED_DIM ? likely_threshold(x, wanted, self->key) : 0);
     v = kth_largest(self->key, m, k, x.type);
     for (size_t j = 0, taken = 0; taken < k; j++) {
         const int tie = self->key[j] == v.low && v.rank > 0;

@@ -126,6 +126,23 @@ START_TEST(selection_equals_sorting)
 }
 END_TEST
 
+/* Each candidate costs 12 bytes, and each shape of a layer has its own candidates. */
+START_TEST(equal_entries_are_few_candidates)
+{
+    p2pi_arena *arena;
+    p2pi_top top;
+
+    for (size_t i = 0; i < MOST; i++)
+        floats[i] = (float)_i;
+    ck_ok(p2pi_arena_new(&arena));
+    ck_ok(p2pi_top_open(&top, MOST, arena));
+    p2pi_top_select(&top, (p2p_view){ floats, MOST, P2P_F32 }, MOST / 100, found);
+    ck_assert_uint_eq(found[MOST / 100 - 1], MOST / 100 - 1);
+    ck_assert_uint_lt(top.count, MOST / 4);
+    p2pi_arena_destroy(&arena);
+}
+END_TEST
+
 Suite *
 top_selection_suite(void)
 {
@@ -134,6 +151,7 @@ top_selection_suite(void)
 
     tcase_set_timeout(tc, 60);
     tcase_add_loop_test(tc, selection_equals_sorting, 0, 6 * KINDS);
+    tcase_add_loop_test(tc, equal_entries_are_few_candidates, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
 }
