@@ -14,19 +14,20 @@ extern "C" {
 
 /** Properties that methods and the engine ask for. */
 enum {
-    P2P_UNBIASED = 1,    /* E C(x) = x, E||C(x) - x||^2 <= omega ||x||^2 */
-    P2P_CONTRACTIVE = 2, /* E||C(x) - x||^2 <= (1 - delta) ||x||^2 */
-    P2P_ABSOLUTE = 4,    /* E||C(x) - x||^2 <= error2 within its range: needs the round's scale */
-    P2P_LINEAR = 8,      /* payloads of several nodes add */
-    P2P_ADDITIVE = 16,   /* integer codes under a shared scale add */
-    P2P_SHARED = 32,     /* the support, or what else a message is relative to, follows from the seed */
-    P2P_STATEFUL = 64,   /* keeps memory between rounds */
-    P2P_SPARSE = 128,    /* axpy costs O(entries sent) */
-    P2P_RANDOM = 256,    /* draws random numbers */
-    P2P_LOSSLESS = 512,  /* C(x) = x */
-    P2P_ADAPTIVE = 2048, /* its state is a statistic, not a compression error, so it may be nested */
-    P2P_TRACKED = 1024,  /* receivers keep memory too: a receiver opens one compressor for each sender */
-    P2P_REDUCIBLE = 4096 /* goes over an all-reduce: who is on the way adds parts without decoding them */
+    P2P_UNBIASED = 1,      /* E C(x) = x, E||C(x) - x||^2 <= omega ||x||^2 */
+    P2P_CONTRACTIVE = 2,   /* E||C(x) - x||^2 <= (1 - delta) ||x||^2 */
+    P2P_ABSOLUTE = 4,      /* E||C(x) - x||^2 <= error2 within its range: needs the round's scale */
+    P2P_LINEAR = 8,        /* payloads of several nodes add */
+    P2P_ADDITIVE = 16,     /* integer codes under a shared scale add */
+    P2P_SHARED = 32,       /* the support, or what else a message is relative to, follows from the seed */
+    P2P_STATEFUL = 64,     /* keeps memory between rounds */
+    P2P_SPARSE = 128,      /* axpy costs O(entries sent) */
+    P2P_RANDOM = 256,      /* draws random numbers */
+    P2P_LOSSLESS = 512,    /* C(x) = x */
+    P2P_ADAPTIVE = 2048,   /* its state is a statistic, not a compression error, so it may be nested */
+    P2P_TRACKED = 1024,    /* receivers keep memory too: a receiver opens one compressor for each sender */
+    P2P_CORRELATED = 8192, /* not linear, but all nodes omit the same entries, so their errors add up */
+    P2P_REDUCIBLE = 4096   /* goes over an all-reduce: who is on the way adds parts without decoding them */
 };
 
 /** Shape of the vector a compressor is opened for. */

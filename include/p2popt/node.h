@@ -104,7 +104,8 @@ typedef struct {
     size_t size; /* sizeof(p2p_own_loop) */
     /**
      * p2p_node_new reads x_0 from x. Only p2p_node_next and p2p_node_step write x: the point with P2P_EVENT_GRADIENT,
-     * and the solution with the first P2P_EVENT_END, unless the run has failed. The program may change x at any time.
+     * and the solution with the first P2P_EVENT_END, unless the run has failed, or the node has left after reporting
+     * only some layers. The program may change x at any time.
      */
     p2p_vec x;
     /**

@@ -396,6 +396,23 @@ def test_a_robust_swarm_warns_of_frozen_parameters_that_stay_different(values):
     assert run(node, exact_swarm(4, method="dqsgd", aggregator="median")) == expected
 
 
+@pytest.mark.parametrize("method", ["choco", "cold"])
+def test_a_backward_pass_without_a_step_does_not_change_the_model(method):
+    def node(swarm):
+        model = nn.ParameterList(torch.zeros(16) for _ in range(3))
+        optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
+        for step in range(7):
+            before = flat(model)
+            optimizer.zero_grad()
+            sum(parameter.sum() for parameter in model).backward()
+            if step < 6:
+                optimizer.step()
+        optimizer.leave()
+        return np.array_equal(before, flat(model))
+
+    assert all(run(node, exact_swarm(method=method, part=64)))
+
+
 def test_local_buffers_differ():
     def node(swarm):
         model = network(0, nn.BatchNorm1d)

@@ -57,10 +57,9 @@ p2pi_loss_of(p2p_context *m, p2pi_tamed *out)
     }
     out->delta = c->delta;
     out->loss = P2PI_CONTRACTIVE;
-    if (!(c->traits & (P2P_SPARSE | P2P_RANDOM)) && c->bits_nominal <= (double)m->setting->dim + 2 * real)
+    if (c->delta > 0 && !(c->traits & (P2P_SPARSE | P2P_RANDOM)) &&
+        c->bits_nominal <= (double)m->setting->dim + 2 * real)
         out->loss = P2PI_ONE_BIT;
-    if (!(out->delta > 0))
-        return p2p_fail(P2P_EINVAL, "gossip=auto: the compressor has no known contraction; give gossip");
     return P2P_OK;
 }
 
@@ -69,6 +68,8 @@ p2pi_tame(p2p_context *m, p2pi_tamed *out)
 {
     p2p_status st = p2pi_loss_of(m, out);
 
+    if (st == P2P_OK && out->loss == P2PI_CONTRACTIVE && !(out->delta > 0))
+        return p2p_fail(P2P_EINVAL, "gossip=auto: the compressor has no known contraction; give gossip");
     if (st == P2P_OK && out->loss == P2PI_HARSH) {
         out->flags = P2P_SCALED;
         out->loss = P2PI_CONTRACTIVE;
@@ -86,7 +87,8 @@ p2pi_is_blind(const p2pi_tamed *c)
 static int
 has_common_errors(unsigned traits)
 {
-    return (traits & P2P_LINEAR) || ((traits & P2P_REDUCIBLE) && (traits & (P2P_UNBIASED | P2P_RANDOM)));
+    return (traits & (P2P_LINEAR | P2P_CORRELATED)) ||
+           ((traits & P2P_REDUCIBLE) && (traits & (P2P_UNBIASED | P2P_RANDOM)));
 }
 
 double

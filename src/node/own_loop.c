@@ -91,6 +91,12 @@ p2pi_own_loop_awaits_all(const p2pi_own_loop *self)
     return self->problem != NULL && memchr(self->awaited, 0, self->layer_count) == NULL;
 }
 
+int
+p2pi_own_loop_is_partial(const p2pi_own_loop *self)
+{
+    return memchr(self->awaited, 0, self->layer_count) != NULL && memchr(self->awaited, 1, self->layer_count) != NULL;
+}
+
 static p2p_vec
 layer_of(p2p_vec v, const p2p_layer *layer)
 {
@@ -175,7 +181,7 @@ p2pi_own_loop_take(p2pi_own_loop *self, size_t layer, p2pi_machine *machine)
 p2p_view
 p2pi_own_loop_reported(const p2pi_own_loop *self, size_t layer, const p2pi_machine *machine)
 {
-    if (layer >= self->layer_count || self->awaited[layer] || memchr(self->awaited, 1, self->layer_count) == NULL ||
+    if (layer >= self->layer_count || self->awaited[layer] || !p2pi_own_loop_is_partial(self) ||
         !p2pi_machine_subtracts(machine))
         return (p2p_view){ 0 };
     return p2p_view_of(layer_of(self->g, &self->layers[layer]));

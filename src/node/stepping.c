@@ -75,6 +75,7 @@ is_simulated(const p2p_node *self)
 
 /* ---- events, on the thread of the program */
 
+/* A node that leaves within a gradient may have applied some of its layers. The program then keeps its x. */
 static void
 tell_end(p2p_node *self, p2p_event *event)
 {
@@ -84,7 +85,8 @@ tell_end(p2p_node *self, p2p_event *event)
     event->end = state.end;
     event->error.status = state.status;
     snprintf(event->error.text, sizeof event->error.text, "%s", state.sentence);
-    if (self->untold != 0 && self->own.problem != NULL && event->x.data != NULL && event->end != P2P_END_FAILED)
+    if (self->untold != 0 && self->own.problem != NULL && event->x.data != NULL && event->end != P2P_END_FAILED &&
+        !(event->end == P2P_END_LEFT && p2pi_own_loop_is_partial(&self->own)))
         p2p_vec_copy(self->own.x, event->x);
     self->untold = 0;
 }

@@ -174,6 +174,7 @@ fill_constants(const layering *w, p2p_compressor_constants *k)
         k->range = l->range < k->range ? l->range : k->range;
         k->bits_nominal += l->bits_nominal;
     }
+    k->traits |= (k->traits & (P2P_LINEAR | P2P_LOSSLESS)) == P2P_LINEAR ? P2P_CORRELATED : 0;
     k->traits &= ~(unsigned)(P2P_LINEAR | P2P_ADDITIVE | P2P_SPARSE | P2P_SHARED);
 }
 
