@@ -168,12 +168,12 @@ used_aggregator(p2pi_part *part)
     return P2P_OK;
 }
 
-/* A channel carries all-reduces, and weighted means of plain vectors. Duals would accumulate its noise. */
+/* A channel carries all-reduces, and weighted means of plain vectors. Duals and trackers would accumulate its noise. */
 static p2p_status
 used_channel(const p2pi_part *part)
 {
     const unsigned uses = part->uses;
-    const int mixes = uses == P2PI_USES_RULE && !part->comm.screening.gossip;
+    const int mixes = uses == P2PI_USES_RULE && part->collectives->next == NULL && !part->comm.screening.gossip;
 
     if (part->comm.channel == NULL || (uses & P2PI_USES_SUMS) || mixes)
         return P2P_OK;

@@ -36,16 +36,22 @@ step_factor(const p2p_setting *at, double share)
     return at->lambda_n < 0 ? fmin(0.3, share * pow(1 + 1 / at->lambda_n, 2)) : 0.3;
 }
 
-/* t accumulates every error of the mixing, so the method has no robust aggregator and no noisy channel. */
+/* A robust aggregator can discard the own iterate. On a bipartite graph it then acts like the eigenvalue -1. */
 static p2p_status
 start(gt *self, p2p_context *m, double share, double limit)
 {
     p2p_status st;
 
+    if (p2pi_is_robust(m->setting) && m->setting->roots != m->setting->nodes && p2p_is_auto(m->step))
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"%s\": with aggregator \"%s\", no step size is safe unless the graph is complete; use "
+            "robust-gossip or cgt, or give a step",
+            m->setting->method, m->setting->aggregator);
     m->by_parts = 1;
     if ((st = p2p_auto_step(m, step_factor(m->setting, share), limit)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->mix_x, P2P_GOSSIP, 0)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->mix_t, P2P_GOSSIP, 0)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mix_x, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mix_t, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
         (st = p2p_vector(m, "t", P2P_OWN, 0, &self->t)) != P2P_OK ||
         (st = p2p_vector(m, "g", P2P_OWN, 0, &self->g)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->change)) != P2P_OK)
