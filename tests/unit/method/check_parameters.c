@@ -84,7 +84,7 @@ START_TEST(rules_are_for_methods_that_mix)
                "method \"cold\" accumulates the part of an attack that passes aggregator \"median\""));
     t.aggregator = "centered-clip";
     ck_ok(trial_start(&t, "choco", "identity"));
-    ck_fails(trial_start(&t, "gt", "identity"), P2P_ENOTSUP,
+    ck_fails(trial_start(&t, "gt:step=0.01", "identity"), P2P_ENOTSUP,
              "starts from its previous result: method \"gt\" combines");
 }
 END_TEST
