@@ -46,3 +46,29 @@ def test_powersgd_needs_no_copy_of_the_update():
 def test_sgd_needs_no_tables_of_randk_and_no_whole_downlink(topology, compressor):
     swarm = local_swarm(4, method="sgd:step=1", compressor=compressor, topology=topology, search=False)
     assert max(run(lambda swarm: added_vectors(swarm, 1, 3), swarm)) < 3.5
+
+
+@pytest.mark.parametrize(
+    "topology, compressor, vectors",
+    [
+        ("complete", "ef14(topk:k=1%+qinf:bits=4)", 3.6),
+        ("complete", "topk:k=10%", 3.7),
+        ("complete", "fastsgd", 3.6),
+        ("complete", "induced(topk,randk)", 3.4),
+        ("star", "topk:k=1%", 3.8),
+        ("ring", "clt", 3.6),
+        ("ring", "maxnorm", 3.4),
+        ("ring", "multiscale", 3.5),
+    ],
+)
+def test_sgd_needs_the_work_memory_of_one_layer(topology, compressor, vectors):
+    def node(swarm):
+        x, update = np.ones(ENTRIES, np.float32), np.random.default_rng(0).standard_normal(ENTRIES, np.float32)
+        before = peak_vectors()
+        with p2popt.Node(swarm, x, layers={f"w{i}": (1000, 481 + 2 * i) for i in range(20)}) as node:
+            while node.next() and node.round < 2:
+                x += update
+            return peak_vectors() - before
+
+    swarm = local_swarm(3, method="sgd:step=1", compressor=compressor, topology=topology, search=False)
+    assert max(run(node, swarm)) < vectors

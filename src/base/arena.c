@@ -20,8 +20,16 @@ typedef struct block {
 
 _Static_assert(sizeof(block) <= _Alignof(max_align_t), "the header must fit into the smallest padding");
 
+typedef struct scratch_array {
+    struct scratch_array *next;
+    void *pointer, *data;
+    size_t bytes, slot;
+} scratch_array;
+
 struct p2pi_arena {
     block *blocks;
+    scratch_array *scratch;
+    size_t next_slot, free_slot;
     int failed;
 };
 
@@ -43,16 +51,20 @@ is_mapped(size_t size)
 #endif
 }
 
-/* Huge pages save a third of the time of a pass over several arrays. The kernel may refuse them. */
+/*
+ * Huge pages save a third of the time of a pass over several arrays. The kernel may refuse them. The beginning has small
+ * pages, because many arrays use only a few percent of their length.
+ */
 static void *
 map_zeros(size_t bytes)
 {
+    const size_t small = bytes / 4 < HUGE_PAGE ? bytes / 4 / MAPPED * MAPPED : HUGE_PAGE;
     char *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
     if (memory == MAP_FAILED)
         return NULL;
-    if (bytes > HUGE_PAGE) /* not for the header, which is always written */
-        madvise(memory + MAPPED, bytes - MAPPED, MADV_HUGEPAGE);
+    if (bytes > HUGE_PAGE)
+        madvise(memory + small, bytes - small, MADV_HUGEPAGE);
     return memory;
 }
 
@@ -119,4 +131,48 @@ p2pi_arena_destroy(p2pi_arena **self)
     }
     free(*self);
     *self = NULL;
+}
+
+/* ---- scratch arrays */
+
+void
+p2pi_arena_scratch(p2pi_arena *self, void *pointer, size_t count, size_t size)
+{
+    void *data = p2pi_arena_array(self, count, size);
+    scratch_array *a = p2pi_arena_take(self, sizeof *a);
+
+    memcpy(pointer, &data, sizeof data);
+    if (a == NULL || self->next_slot == P2PI_SCRATCH_SLOTS)
+        return;
+    *a = (scratch_array){ self->scratch, pointer, data, count * size, self->next_slot++ };
+    self->scratch = a;
+    self->free_slot = self->next_slot > self->free_slot ? self->next_slot : self->free_slot;
+}
+
+size_t
+p2pi_arena_free_slot(const p2pi_arena *self)
+{
+    return self->free_slot;
+}
+
+void
+p2pi_arena_seek_slot(p2pi_arena *self, size_t slot)
+{
+    self->next_slot = slot;
+}
+
+int
+p2pi_arena_share(p2pi_arena *self, p2pi_slots *scratch)
+{
+    int grown = 0;
+
+    for (const scratch_array *a = self->scratch; a != NULL; a = a->next)
+        if (scratch->data[a->slot] == NULL || a->bytes > scratch->bytes[a->slot]) {
+            scratch->data[a->slot] = a->data;
+            scratch->bytes[a->slot] = a->bytes;
+            grown = 1;
+        }
+    for (const scratch_array *a = self->scratch; a != NULL; a = a->next)
+        memcpy(a->pointer, &scratch->data[a->slot], sizeof a->data);
+    return grown;
 }

@@ -19,4 +19,27 @@ char *p2pi_arena_text(p2pi_arena *self, const char *text);
 p2p_status p2pi_arena_status(const p2pi_arena *self);
 void p2pi_arena_destroy(p2pi_arena **self);
 
+/* ---- scratch arrays, which objects can share if they never run at the same time */
+
+enum { P2PI_SCRATCH_SLOTS = 64 };
+
+/** The longest array of each slot. Set all members to 0 first. */
+typedef struct {
+    void *data[P2PI_SCRATCH_SLOTS];
+    size_t bytes[P2PI_SCRATCH_SLOTS];
+} p2pi_slots;
+
+/**
+ * As p2pi_arena_array, for an array whose content is lost between two calls of the object. It gets the next slot.
+ *
+ * @param pointer address of the only pointer to the array, in this arena. p2pi_arena_share may change that pointer.
+ */
+void p2pi_arena_scratch(p2pi_arena *self, void *pointer, size_t count, size_t size);
+/** Returns the first slot that no array has. */
+size_t p2pi_arena_free_slot(const p2pi_arena *self);
+/** Set the next slot. Parts of an object that run one after the other can begin at the same slot. */
+void p2pi_arena_seek_slot(p2pi_arena *self, size_t slot);
+/** Use the longest array of each slot. Returns 1 if one of these is new in `scratch`; it lives as long as this arena. */
+int p2pi_arena_share(p2pi_arena *self, p2pi_slots *scratch);
+
 #endif

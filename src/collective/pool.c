@@ -3,7 +3,6 @@
 #include "base/fail.h"
 #include "compress/collective.h"
 #include "compress/measured_error.h"
-#include "compress/shared_scratch.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -22,7 +21,7 @@ struct p2pi_pool {
     member *members, *private; /* private ones are never given to a second caller */
     void *scratch;
     size_t bytes;
-    p2pi_shared_scratch work; /* of the shared members */
+    p2pi_slots work; /* of the shared members */
 };
 
 p2p_status
@@ -50,7 +49,6 @@ p2pi_pool_destroy(p2pi_pool **self)
     free_list((*self)->members);
     free_list((*self)->private);
     free((*self)->scratch);
-    p2pi_arena_destroy(&(*self)->work.arena);
     free(*self);
     *self = NULL;
 }
@@ -84,6 +82,16 @@ fits(const member *m, p2pi_layers layers, const p2p_shape *shape)
     return m->shape.dim == shape->dim && m->shape.type == shape->type && m->shape.nodes == shape->nodes;
 }
 
+/* The first member is new. An all-reduce needs its arrays in several hops, so private members keep their own. */
+static void
+share_scratch(p2pi_pool *self)
+{
+    if (!p2pi_compressor_share(self->members->compressor, &self->work))
+        return;
+    for (member *m = self->members->next; m != NULL; m = m->next)
+        p2pi_compressor_share(m->compressor, &self->work);
+}
+
 p2p_status
 p2pi_pool_compressor(p2pi_pool *self, const char *spec, p2pi_layers layers, const p2p_shape *shape,
                      p2p_compressor **out)
@@ -96,8 +104,9 @@ p2pi_pool_compressor(p2pi_pool *self, const char *spec, p2pi_layers layers, cons
             *out = m->compressor;
             return P2P_OK;
         }
-    st = add(&self->members, spec, layers, shape, out);
-    return st == P2P_OK ? p2pi_shared_scratch_lend(&self->work, p2pi_compressor_codec(*out)) : st;
+    if ((st = add(&self->members, spec, layers, shape, out)) == P2P_OK)
+        share_scratch(self);
+    return st;
 }
 
 p2p_status

@@ -51,6 +51,7 @@ open_layer(p2p_collective *c, const char *spec, size_t stream, const p2p_layer *
         return st;
     if (c->transfers == NULL)
         c->transfers = t;
+    c->comm->rereads |= p2pi_collective_rereads(t->compressor);
     if (p2pi_all_reduce_hops(t) > c->hops)
         c->hops = p2pi_all_reduce_hops(t);
     return P2P_OK;
@@ -102,15 +103,6 @@ needs_own_message(const p2p_collective *c)
     return c->memory == P2P_ERROR || !(c->flags & P2P_SUM_ONLY);
 }
 
-/* A compressor may read x again in a later stage. With `discards_gradient`, the memory of x is gone by then. */
-static int
-outlives_gradient(const p2p_collective *c)
-{
-    return (p2p_problem_flags(c->comm->problem) & P2P_PROBLEM_UPDATES) &&
-           p2pi_collective_most(c->transfers->compressor) > 1 &&
-           !p2pi_compressor_codec(c->transfers->compressor)->scheme->copies_x;
-}
-
 /* Until the last hop, c->sent is the vector before compression. */
 static p2p_status
 summed_send(p2p_collective *c, p2p_view x, int change)
@@ -119,7 +111,7 @@ summed_send(p2p_collective *c, p2p_view x, int change)
 
     if (x.data == NULL || change || g->chosen != NULL)
         return p2p_fail(P2P_EINVAL, "p2p_send: P2P_SUMMED needs a vector from every node");
-    if (needs_own_message(c) || outlives_gradient(c)) {
+    if (needs_own_message(c)) {
         p2p_vec_copy(c->sent, x);
         x = p2p_view_of(c->sent);
     }

@@ -50,7 +50,7 @@ p2pi_subset_open(p2pi_subset *self, size_t dim, size_t most, p2pi_arena *arena)
     self->dim = dim;
     self->slots = most < dim / 3 ? 3 * most + 1 : dim;
     self->ratio = ((uint64_t)self->slots << 32) / dim;
-    self->swaps = p2pi_arena_array(arena, self->slots, sizeof *self->swaps);
+    p2pi_arena_scratch(arena, &self->swaps, self->slots, sizeof *self->swaps);
     self->mark = p2pi_arena_array(arena, dim / 64 + 1, sizeof *self->mark);
     return self->swaps != NULL && self->mark != NULL ? P2P_OK : P2P_ENOMEM;
 }
@@ -78,6 +78,7 @@ mark_tail(p2pi_subset *self, p2p_random *r, size_t k)
 {
     double u[256];
 
+    memset(self->swaps, 0, self->slots * sizeof *self->swaps);
     for (size_t step = 0; step < k; step++) {
         const size_t i = self->dim - 1 - step;
         struct p2pi_swap *slot;
@@ -91,7 +92,6 @@ mark_tail(p2pi_subset *self, p2p_random *r, size_t k)
         *slot = (struct p2pi_swap){ (uint32_t)j + 1, entry_at(slot_of(self, i), i) };
         self->mark[chosen / 64] |= UINT64_C(1) << chosen % 64;
     }
-    memset(self->swaps, 0, self->slots * sizeof *self->swaps);
 }
 
 void

@@ -163,6 +163,12 @@ p2p_compressor_encode(p2p_compressor *self, p2p_view x, const p2p_env *env, uint
     return st == P2P_OK ? P2P_OK : p2pi_fail_context(st, "compressor %s", self->spec);
 }
 
+int
+p2pi_compressor_share(p2p_compressor *self, p2pi_slots *scratch)
+{
+    return p2pi_arena_share(self->arena, scratch);
+}
+
 p2p_status
 p2pi_echo_open(p2pi_echo *self, const p2p_compressor *compressor, p2pi_arena *arena)
 {

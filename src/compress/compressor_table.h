@@ -137,7 +137,7 @@ typedef struct {
 
     /**
      * Collective execution, only called where no stage of the plan is P2PI_REDUCE_NONE: buf has the stage's bytes. x
-     * is given in stage 0, and stays as it is until the last emit, or until finish if that has a residual. absorb checks
+     * is given in stage 0, and stays as long as p2pi_collective_emit demands. absorb checks
      * what came from others (P2P_EPROTO); its buffer stays as it is until finish.
      */
     p2p_status (*emit)(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);

@@ -4,10 +4,10 @@ libcore_la_SOURCES += \
 	%D%/compressor.c %D%/compressor_spec.c %D%/compressor_table.h %D%/matrix_shape.h \
 	%D%/compressor_registry.c %D%/compressor_registry.h %D%/compressors.def \
 	%D%/echo.h \
+	%D%/error_memory.c %D%/error_memory.h \
 	%D%/half_layers.c %D%/half_layers.h \
 	%D%/layered_spec.h \
 	%D%/measured_error.c %D%/measured_error.h \
-	%D%/shared_scratch.c %D%/shared_scratch.h \
 	%D%/operand.c %D%/operand.h
 
 # Lossless codes of indices and symbols.

@@ -51,6 +51,13 @@ p2pi_take_vector(const p2pi_codec *c, p2pi_arena *arena)
     return (p2p_vec){ p2pi_arena_array(arena, s.dim, p2p_dtype_size(s.type)), s.dim, s.type };
 }
 
+void
+p2pi_scratch_vector(const p2pi_codec *c, p2pi_arena *arena, p2p_vec *v)
+{
+    *v = (p2p_vec){ NULL, c->shape.dim, c->shape.type };
+    p2pi_arena_scratch(arena, &v->data, v->dim, p2p_dtype_size(v->type));
+}
+
 p2p_vec
 p2pi_keep_state(p2pi_codec *c, const char *name, p2p_vec value)
 {
@@ -68,14 +75,21 @@ p2pi_keep_common(p2pi_codec *c, const char *name, p2p_vec value)
 /* ---- messages */
 
 p2p_status
-p2pi_clean_input(p2p_view x, p2p_vec y)
+p2pi_check_input(p2p_view x)
 {
     const size_t bad = p2p_vec_first_nonfinite(x);
 
-    if (bad < x.dim)
-        return p2p_fail(P2P_EINVAL, "entry %zu is not finite (%g)", bad, p2p_vec_get(x, bad));
-    p2pi_clean(x, y);
-    return P2P_OK;
+    return bad == x.dim ? P2P_OK : p2p_fail(P2P_EINVAL, "entry %zu is not finite (%g)", bad, p2p_vec_get(x, bad));
+}
+
+p2p_status
+p2pi_clean_input(p2p_view x, p2p_vec y)
+{
+    const p2p_status st = p2pi_check_input(x);
+
+    if (st == P2P_OK)
+        p2pi_clean(x, y);
+    return st;
 }
 
 p2p_status
@@ -106,18 +120,6 @@ p2pi_codec_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len)
     if (c->scheme->nominal != NULL)
         return c->scheme->nominal(c, buf, len);
     return c->operand[0] != NULL ? p2pi_codec_nominal(c->operand[0], buf, len) : c->plan.constants.bits_nominal;
-}
-
-p2p_status
-p2pi_encode_with_error(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len, p2p_vec error)
-{
-    const p2pi_target subtract = { error, 1, -1, 1, 1 };
-    p2p_status st = p2pi_codec_encode(c->operand[0], x, env, buf, len);
-
-    if (st != P2P_OK)
-        return st;
-    p2p_vec_copy(error, x);
-    return p2pi_codec_decode(c->operand[0], env, buf, *len, &subtract);
 }
 
 /* ---- frames */

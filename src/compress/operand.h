@@ -19,12 +19,16 @@ void p2pi_inherit_plan(p2pi_codec *c);
 
 /** A vector of the codec's shape, zero. Without memory it has no data. */
 p2p_vec p2pi_take_vector(const p2pi_codec *c, p2pi_arena *arena);
+/** The same as a scratch array (base/arena.h). */
+void p2pi_scratch_vector(const p2pi_codec *c, p2pi_arena *arena, p2p_vec *v);
 
 /** Add a state to the plan, and return it. */
 p2p_vec p2pi_keep_state(p2pi_codec *c, const char *name, p2p_vec value);
 /** Add a state that is equal at all nodes of an all-reduce. */
 void p2pi_keep_common(p2pi_codec *c, const char *name, p2p_vec value);
 
+/** P2P_EINVAL: an entry is not finite. */
+p2p_status p2pi_check_input(p2p_view x);
 /** y = x without denormals and -0. P2P_EINVAL: an entry is not finite. */
 p2p_status p2pi_clean_input(p2p_view x, p2p_vec y);
 
@@ -51,9 +55,5 @@ p2p_status p2pi_wrapped_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *
                               size_t *frame_len);
 p2p_status p2pi_wrapped_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
                                 size_t *lean_len);
-
-/** Encode x with the first operand C, and set error = x - C(x). A failure leaves error unchanged. */
-p2p_status p2pi_encode_with_error(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len,
-                                  p2p_vec error);
 
 #endif

@@ -144,8 +144,8 @@ p2pi_gradients_cover(const p2pi_gradients *self, const p2pi_part *part)
     const p2p_layer *layer;
     size_t layers;
 
-    if (self->pending == 0)
-        return 1;
+    if (self->pending == 0 || part->comm.rereads)
+        return self->pending == 0;
     p2p_problem_layers(self->problem, &layers, &layer);
     return self->pending < layers && layer[self->pending].offset <= offset_of(self, part);
 }

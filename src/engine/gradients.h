@@ -26,7 +26,10 @@ p2p_status p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *c
 p2p_status p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *point, p2p_view *x);
 /** See p2pi_engine_gradient. */
 void p2pi_gradients_report(p2pi_gradients *self, size_t layer);
-/** Returns 1 if the gradient is final in this part and in all later layers. */
+/**
+ * Returns 1 if the part can send: the gradient is final in it and in all later layers. A part that reads its vector in
+ * later hops cannot use temporary memory, and waits for all layers. Its first message is only a norm or a support.
+ */
 int p2pi_gradients_cover(const p2pi_gradients *self, const p2pi_part *part);
 
 /* ---- with the trait `subtracts` (engine.h), g holds the point minus the gradient */

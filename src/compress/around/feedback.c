@@ -10,22 +10,22 @@
  * Seide et al., Interspeech 2014, and Karimireddy et al., arXiv:1901.09847; Richtarik, Sokolov, Fatkhullin,
  * arXiv:2106.05203.
  */
+#include "compress/error_memory.h"
 #include "compress/frames/reals_frame.h"
 
 #include <math.h>
 
+/* The work memory of ef21. That of ef14 is a p2pi_error_memory. */
 typedef struct {
-    p2p_vec memory;   /* e, or g of what this node sends */
-    p2p_vec received; /* ef21: g of what this node receives */
+    p2p_vec sent, received; /* g of what this node sends and receives */
     p2p_vec scratch;
-} feedback;
+} references;
 
 /* What both have in common: the bytes, sizes and constants of C; the constants bound the error of one message. */
 static p2p_status
-plan_feedback(p2pi_codec *c, p2pi_arena *arena, const char *state)
+plan_feedback(p2pi_codec *c)
 {
     const unsigned inner = c->operand[0]->plan.constants.traits;
-    feedback *f = c->work;
 
     if ((inner & P2P_STATEFUL) && !(inner & P2P_ADAPTIVE))
         return p2p_fail(P2P_EINVAL, "compressor \"%s\": a compressor with memory inside one with memory",
@@ -34,8 +34,6 @@ plan_feedback(p2pi_codec *c, p2pi_arena *arena, const char *state)
     c->plan.moment = c->plan.gain = NAN;
     c->plan.constants.traits = P2P_STATEFUL | (inner & (P2P_SPARSE | P2P_SHARED | P2P_RANDOM | P2P_LOSSLESS));
     c->plan.constants.traits |= p2pi_correlation(&c->operand[0]->plan.constants);
-    f->scratch = p2pi_take_vector(c, arena);
-    f->memory = p2pi_keep_state(c, state, p2pi_take_vector(c, arena)); /* behind those of C, if it has some */
     return P2P_OK;
 }
 
@@ -44,21 +42,21 @@ plan_feedback(p2pi_codec *c, p2pi_arena *arena, const char *state)
 static p2p_status
 ef14_plan(p2pi_codec *c, p2pi_arena *arena)
 {
-    unsigned traits = c->operand[0]->plan.constants.traits;
+    const unsigned traits = c->operand[0]->plan.constants.traits;
+    p2p_status st;
 
     if ((traits & P2P_UNBIASED) && !(traits & P2P_CONTRACTIVE))
         return p2p_fail(P2P_EINVAL, "compressor \"ef14\": the memory of an unbiased compressor grows; write "
                                     "ef14(scaled(C))");
-    return plan_feedback(c, arena, "e");
+    if ((st = plan_feedback(c)) == P2P_OK)
+        p2pi_error_memory_open(c->work, c, "e", arena);
+    return st;
 }
 
 static p2p_status
 ef14_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
 {
-    feedback *f = c->work;
-
-    p2p_vec_combine(f->scratch, 1, x, 1, p2p_view_of(f->memory));
-    return p2pi_encode_with_error(c, p2p_view_of(f->scratch), env, buf, len, f->memory);
+    return p2pi_error_memory_encode(c->work, 1, c, x, env, buf, len);
 }
 
 /* ---- ef21 */
@@ -66,12 +64,14 @@ ef14_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t 
 static p2p_status
 ef21_plan(p2pi_codec *c, p2pi_arena *arena)
 {
-    p2p_status st = plan_feedback(c, arena, "g");
-    feedback *f = c->work;
+    p2p_status st = plan_feedback(c);
+    references *f = c->work;
 
     if (st != P2P_OK)
         return st;
     c->plan.constants.traits = (c->plan.constants.traits & ~(unsigned)P2P_SPARSE) | P2P_TRACKED;
+    p2pi_scratch_vector(c, arena, &f->scratch);
+    f->sent = p2pi_keep_state(c, "g", p2pi_take_vector(c, arena));
     f->received = p2pi_keep_state(c, "received", p2pi_take_vector(c, arena));
     return P2P_OK;
 }
@@ -79,11 +79,11 @@ ef21_plan(p2pi_codec *c, p2pi_arena *arena)
 static p2p_status
 ef21_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
 {
-    feedback *f = c->work;
-    const p2pi_target add = { f->memory, 1, 1, 1, 1 };
+    references *f = c->work;
+    const p2pi_target add = { f->sent, 1, 1, 1, 1 };
     p2p_status st;
 
-    p2p_vec_sub(f->scratch, x, p2p_view_of(f->memory));
+    p2p_vec_sub(f->scratch, x, p2p_view_of(f->sent));
     if ((st = p2pi_codec_encode(c->operand[0], p2p_view_of(f->scratch), env, buf, len)) != P2P_OK)
         return st;
     return p2pi_codec_decode(c->operand[0], env, buf, *len, &add);
@@ -93,7 +93,7 @@ ef21_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t 
 static p2p_status
 ef21_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
-    feedback *f = c->work;
+    references *f = c->work;
     p2pi_target next = { f->scratch, 1, 1, 1, t->trusted };
     p2p_status st;
     size_t bad;
@@ -122,7 +122,7 @@ const p2pi_compressor_vt p2pi_compressor_ef14 = {
     .scheme = &ef14_scheme,
     .plan = ef14_plan,
     .operands = 1,
-    .work = sizeof(feedback),
+    .work = sizeof(p2pi_error_memory),
 };
 
 const p2pi_compressor_vt p2pi_compressor_ef21 = {
@@ -130,5 +130,5 @@ const p2pi_compressor_vt p2pi_compressor_ef21 = {
     .scheme = &ef21_scheme,
     .plan = ef21_plan,
     .operands = 1,
-    .work = sizeof(feedback),
+    .work = sizeof(references),
 };

@@ -35,9 +35,9 @@ induced_plan(p2pi_codec *c, p2pi_arena *arena)
     w->parts = (p2pi_container){ .count = PARTS, .codec = c->operand };
     if ((st = check_classes(&a->constants, &b->constants)) != P2P_OK)
         return st;
-    w->parts.part = p2pi_take_vector(c, arena);
-    w->parts.rest = p2pi_take_vector(c, arena);
-    w->sum = p2pi_take_vector(c, arena);
+    p2pi_scratch_vector(c, arena, &w->parts.part);
+    p2pi_scratch_vector(c, arena, &w->parts.rest);
+    p2pi_scratch_vector(c, arena, &w->sum);
     p2pi_container_plan(&w->parts, &c->plan);
     c->plan.constants.traits = P2P_UNBIASED | ((a->constants.traits | b->constants.traits) & P2P_RANDOM);
     c->plan.constants.traits |= p2pi_correlation(&b->constants); /* b causes the whole error */

@@ -152,8 +152,11 @@ open_layers(layering *w, p2pi_codec *c, p2pi_arena *arena)
     w->parts.codec = p2pi_arena_array(arena, w->table.count, sizeof *w->parts.codec);
     if (w->parts.codec == NULL)
         return P2P_ENOMEM;
-    for (size_t i = 0; i < w->table.count && st == P2P_OK; i++)
+    for (size_t i = 0, first = p2pi_arena_free_slot(arena); i < w->table.count && st == P2P_OK; i++) {
+        p2pi_arena_seek_slot(arena, first);
         st = open_layer(w, c, i, arena);
+    }
+    p2pi_arena_seek_slot(arena, p2pi_arena_free_slot(arena));
     return st;
 }
 

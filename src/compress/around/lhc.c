@@ -78,14 +78,14 @@ take_memory(p2pi_lhc *w, const p2pi_codec *c, p2pi_arena *arena)
 
     if (w->rows > 0 && p2pi_peel_cells(w->tables) > cells)
         cells = p2pi_peel_cells(w->tables);
-    w->index = p2pi_arena_array(arena, d, sizeof *w->index);
-    w->all = p2pi_arena_array(arena, d, sizeof *w->all);
-    w->real = p2pi_arena_array(arena, d, sizeof *w->real);
-    w->integer = p2pi_arena_array(arena, d, sizeof *w->integer);
-    w->real_cell = p2pi_arena_array(arena, cells, sizeof *w->real_cell);
-    w->integer_cell = p2pi_arena_array(arena, cells, sizeof *w->integer_cell);
-    w->message = p2pi_arena_array(arena, c->operand[0]->plan.bound, 1);
-    w->kept = p2pi_take_vector(c, arena);
+    p2pi_arena_scratch(arena, &w->index, d, sizeof *w->index);
+    p2pi_arena_scratch(arena, &w->all, d, sizeof *w->all);
+    p2pi_arena_scratch(arena, &w->real, d, sizeof *w->real);
+    p2pi_arena_scratch(arena, &w->integer, d, sizeof *w->integer);
+    p2pi_arena_scratch(arena, &w->real_cell, cells, sizeof *w->real_cell);
+    p2pi_arena_scratch(arena, &w->integer_cell, cells, sizeof *w->integer_cell);
+    p2pi_arena_scratch(arena, &w->message, c->operand[0]->plan.bound, 1);
+    p2pi_scratch_vector(c, arena, &w->kept);
     return p2pi_peeling_open(&w->peeling, d, cells, arena);
 }
 
@@ -103,7 +103,7 @@ lhc_plan(p2pi_codec *c, p2pi_arena *arena)
                                     "ef14(lhc(C))");
     w->lanes = (size_t)w->o->lanes;
     w->integers = w->o->arith == 0 ? c->shape.type == P2P_F32 : w->o->arith == 1;
-    w->x = p2pi_take_vector(c, arena);
+    p2pi_scratch_vector(c, arena, &w->x);
     w->rows =
         rows_for(w, fmin((double)d, (double)most_entries(c->operand[0]) * (double)c->shape.nodes) + P2PI_LHC_SLACK);
     w->rows = is_shorter(w, w->rows) ? w->rows : 0;

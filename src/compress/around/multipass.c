@@ -38,9 +38,9 @@ multipass_plan(p2pi_codec *c, p2pi_arena *arena)
     for (size_t i = 0; i < passes; i++)
         codec[i] = c->operand[0];
     w->parts = (p2pi_container){ .count = passes, .codec = codec, .slots = 1 };
-    w->parts.part = p2pi_take_vector(c, arena);
-    w->parts.rest = p2pi_take_vector(c, arena);
-    w->sum = p2pi_take_vector(c, arena);
+    p2pi_scratch_vector(c, arena, &w->parts.part);
+    p2pi_scratch_vector(c, arena, &w->parts.rest);
+    p2pi_scratch_vector(c, arena, &w->sum);
     p2pi_container_plan(&w->parts, &c->plan);
     c->plan.constants.traits = (inner->traits & P2P_RANDOM) | p2pi_correlation(inner);
     p2pi_contractive(&c->plan.constants, 1 - pow(1 - inner->delta, (double)passes));

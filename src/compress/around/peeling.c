@@ -7,11 +7,11 @@ enum { NOWHERE = P2PI_PEEL_TABLES };
 p2p_status
 p2pi_peeling_open(p2pi_peeling *self, size_t entries, size_t cells, p2pi_arena *arena)
 {
-    self->place = p2pi_arena_array(arena, entries, P2PI_PEEL_TABLES * sizeof *self->place);
-    self->order = p2pi_arena_array(arena, entries, sizeof *self->order);
-    self->table = p2pi_arena_array(arena, entries, sizeof *self->table);
-    self->load = p2pi_arena_array(arena, cells, sizeof *self->load);
-    self->left = p2pi_arena_array(arena, entries, sizeof *self->left);
+    p2pi_arena_scratch(arena, &self->place, entries, P2PI_PEEL_TABLES * sizeof *self->place);
+    p2pi_arena_scratch(arena, &self->order, entries, sizeof *self->order);
+    p2pi_arena_scratch(arena, &self->table, entries, sizeof *self->table);
+    p2pi_arena_scratch(arena, &self->load, cells, sizeof *self->load);
+    p2pi_arena_scratch(arena, &self->left, entries, sizeof *self->left);
     return p2pi_arena_status(arena);
 }
 

@@ -18,8 +18,8 @@ p2p_status
 p2pi_top_open(p2pi_top *self, size_t dim, p2pi_arena *arena)
 {
     self->collect = p2pi_top_collect_fastest();
-    self->candidate = p2pi_arena_array(arena, dim, sizeof *self->candidate);
-    self->key = p2pi_arena_array(arena, dim, sizeof *self->key);
+    p2pi_arena_scratch(arena, &self->candidate, dim, sizeof *self->candidate);
+    p2pi_arena_scratch(arena, &self->key, dim, sizeof *self->key);
     return self->candidate != NULL && self->key != NULL ? P2P_OK : P2P_ENOMEM;
 }
 

@@ -16,17 +16,17 @@ p2pi_svd_open(p2pi_svd *self, const p2pi_low_rank *m, p2pi_arena *arena)
     lapack_int rows = (lapack_int)m->rows, cols = (lapack_int)m->cols, k = (lapack_int)least_side(m);
     double wanted = 0, none = 0;
 
-    self->matrix = p2pi_arena_array(arena, m->rows * m->cols, sizeof *self->matrix);
+    p2pi_arena_scratch(arena, &self->matrix, m->rows * m->cols, sizeof *self->matrix);
     self->value = p2pi_arena_array(arena, (size_t)k, sizeof *self->value);
-    self->left = p2pi_arena_array(arena, m->rows * (size_t)k, sizeof *self->left);
-    self->left_t = p2pi_arena_array(arena, m->rows * (size_t)k, sizeof *self->left_t);
-    self->right_t = p2pi_arena_array(arena, m->cols * (size_t)k, sizeof *self->right_t);
+    p2pi_arena_scratch(arena, &self->left, m->rows * (size_t)k, sizeof *self->left);
+    p2pi_arena_scratch(arena, &self->left_t, m->rows * (size_t)k, sizeof *self->left_t);
+    p2pi_arena_scratch(arena, &self->right_t, m->cols * (size_t)k, sizeof *self->right_t);
     self->iwork = p2pi_arena_array(arena, 8 * (size_t)k, sizeof *self->iwork);
     if (LAPACKE_dgesdd_work(LAPACK_COL_MAJOR, 'S', cols, rows, &none, cols, &none, &none, cols, &none, k, &wanted, -1,
                             self->iwork) != 0)
         return p2p_fail(P2P_EINVAL, "compressor: a matrix of %zu x %zu is too large for LAPACK", m->rows, m->cols);
     self->lwork = (int)wanted;
-    self->work = p2pi_arena_array(arena, (size_t)self->lwork, sizeof *self->work);
+    p2pi_arena_scratch(arena, &self->work, (size_t)self->lwork, sizeof *self->work);
     return P2P_OK;
 }
 

@@ -42,9 +42,9 @@ p2pi_projection_plan(p2pi_codec *c, p2pi_arena *arena)
 
     self->shape = c->shape;
     self->comp = c->comp;
-    self->x = p2pi_arena_array(arena, c->shape.dim, sizeof *self->x);
-    self->reals = p2pi_arena_array(arena, f->count, sizeof *self->reals);
-    self->value = p2pi_take_vector(c, arena);
+    p2pi_arena_scratch(arena, &self->x, c->shape.dim, sizeof *self->x);
+    p2pi_arena_scratch(arena, &self->reals, f->count, sizeof *self->reals);
+    p2pi_scratch_vector(c, arena, &self->value);
     c->plan.bound = p2pi_reals_frame_bytes(f) + P2PI_BITS_SPARE;
     if (c->real != p2pi_real_of(c->shape.type))
         k->omega = rounded_omega(k->omega, p2pi_real_unit(c->real));

@@ -243,8 +243,8 @@ sketch_plan(p2pi_codec *c, p2pi_arena *arena)
                                       .param = { (uint32_t)w->rows, (uint32_t)w->cols },
                                       .count = w->rows * w->cols + self->late };
     w->hash = p2pi_arena_array(arena, w->rows * d, sizeof *w->hash);
-    w->estimate = p2pi_arena_array(arena, d, sizeof *w->estimate);
-    w->index = p2pi_arena_array(arena, d, sizeof *w->index);
+    p2pi_arena_scratch(arena, &w->estimate, d, sizeof *w->estimate);
+    p2pi_arena_scratch(arena, &w->index, d, sizeof *w->index);
     c->plan.constants.traits = P2P_SHARED;
     w->redrawn = w->k == 0 && !o->memory;
     if (w->k == 0) {

@@ -33,14 +33,14 @@ take_scratch(p2pi_pipeline_work *p, const p2pi_codec *c, p2pi_arena *arena)
     size_t entry = p2p_dtype_size(c->shape.type), dim = c->shape.dim;
     int picks = p->s != NULL && !p->s->everything;
 
-    p->clean = p2pi_arena_array(arena, dim, entry);
+    p2pi_arena_scratch(arena, &p->clean, dim, entry);
     if (picks)
-        p->value = p2pi_arena_array(arena, p->most, entry);
+        p2pi_arena_scratch(arena, &p->value, p->most, entry);
     if (picks || p->sparse_form)
-        p->index = p2pi_arena_array(arena, p->most, sizeof *p->index);
+        p2pi_arena_scratch(arena, &p->index, p->most, sizeof *p->index);
     if (p->q == NULL)
         return;
-    p->symbol = p2pi_arena_array(arena, p2pi_quantiser_symbols(p->q, p->most), sizeof *p->symbol);
+    p2pi_arena_scratch(arena, &p->symbol, p2pi_quantiser_symbols(p->q, p->most), sizeof *p->symbol);
     p->q->scale = p2pi_arena_array(arena, p2pi_quantiser_scales(p->q, p->most) + 1, sizeof *p->q->scale);
 }
 

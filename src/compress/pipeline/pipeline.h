@@ -35,6 +35,7 @@ typedef struct {
     void *value; /* `most` entries: what the sparsifier kept */
     uint32_t *index, *symbol;
     p2p_env env;            /* of the current message */
+    p2p_view given;         /* collective execution: x, for the residual */
     const uint8_t *reduced; /* collective execution: what the reduction delivered, the caller's until finish */
 } p2pi_pipeline_work;
 

@@ -60,7 +60,6 @@ p2p_status
 p2pi_pipeline_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
 {
     p2pi_pipeline_work *p = c->work;
-    p2p_vec kept = { p->clean, x.dim, x.type };
     p2pi_pipeline_content m;
     p2p_status st = p2pi_pipeline_prepare(p, x, env, &m);
 
@@ -71,8 +70,7 @@ p2pi_pipeline_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, 
         pack_symbols(p, &c->plan.stage[stage], buf);
     } else
         p2pi_reals_store(p->real, m.values, buf);
-    if (!is_identity(p))
-        p2pi_clean(x, kept); /* for the residual */
+    p->given = x;
     return P2P_OK;
 }
 
@@ -149,15 +147,14 @@ p2p_status
 p2pi_pipeline_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
 {
     p2pi_pipeline_work *p = c->work;
-    p2p_view x = { p->clean, y.dim, y.type };
     p2pi_chunk chunk;
 
     if (is_identity(p))
         return finish_identity(c, y, residual);
     p->env = *env;
-    p2p_vec_zero(y);
     if (residual.data != NULL)
-        p2p_vec_copy(residual, x);
+        p2pi_clean(p->given, residual);
+    p2p_vec_zero(y);
     for (size_t at = 0; at < p->most; at += P2PI_CHUNK) {
         p2p_vec v = p2pi_chunk_vec(&chunk, p2pi_chunk_length(p->most, at), y.type);
 

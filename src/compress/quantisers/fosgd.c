@@ -37,9 +37,9 @@ fosgd_open(p2pi_quantiser *self)
     size_t n = p2pi_power_of_two(self->shape.dim);
     flattening *w = self->work;
 
-    w->z = p2pi_arena_array(self->arena, n, sizeof *w->z);
-    w->restored = p2pi_arena_array(self->arena, n, sizeof *w->restored);
-    w->value = p2pi_arena_array(self->arena, self->shape.dim, p2p_dtype_size(self->shape.type));
+    p2pi_arena_scratch(self->arena, &w->z, n, sizeof *w->z);
+    p2pi_arena_scratch(self->arena, &w->restored, n, sizeof *w->restored);
+    p2pi_arena_scratch(self->arena, &w->value, self->shape.dim, p2p_dtype_size(self->shape.type));
     self->largest = 1;
     self->needs_scale = o->mode == MODE_ABS;
     if (o->mode == MODE_ABS && o->vt != 0)

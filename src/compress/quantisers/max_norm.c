@@ -176,7 +176,7 @@ max_norm_plan(p2pi_codec *c, p2pi_arena *arena)
         return st;
     p = c->operand[0]->work;
     w->dither = p->q->dither;
-    w->scale = p2pi_arena_array(arena, p->most, sizeof *w->scale);
+    p2pi_arena_scratch(arena, &w->scale, p->most, sizeof *w->scale);
     w->y.dim = p->most;
     p2pi_max_norm_stages(c, w);
     return P2P_OK;

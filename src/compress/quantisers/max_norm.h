@@ -23,7 +23,7 @@ typedef struct {
     p2pi_subset subset;
     /* collective execution: */
     p2p_view x, y;       /* this node's vector, and its quantised entries; borrowed */
-    uint32_t *scale;     /* of each: this node's, then the smallest */
+    uint8_t *scale;      /* of each: this node's, then the smallest */
     double norm;         /* this node's, then the largest */
     const uint8_t *sums; /* of the codes of all nodes */
 } p2pi_max_norm;

@@ -40,12 +40,31 @@ emit_norm(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf)
 }
 
 static void
+store_scales(const p2pi_max_norm *w, size_t at, size_t n, const uint32_t *scale)
+{
+    for (size_t i = 0; i < n; i++)
+        w->scale[at + i] = (uint8_t)scale[i];
+}
+
+/* Returns `scale`. With one level count, no function reads it. */
+static const uint32_t *
+load_scales(const p2pi_max_norm *w, size_t at, size_t n, uint32_t *scale)
+{
+    for (size_t i = 0; i < n && w->count > 1; i++)
+        scale[i] = w->scale[at + i];
+    return scale;
+}
+
+static void
 emit_scales(const p2pi_max_norm *w, const p2pi_stage *stage, uint8_t *buf)
 {
+    uint32_t scale[P2PI_CHUNK];
+
     for (size_t at = 0, n; at < w->y.dim; at += n) {
         n = p2pi_chunk_length(w->y.dim, at);
-        p2pi_max_norm_scales(w, w->norm, p2pi_part_of(w->y, at, n), w->scale + at);
-        p2pi_fields_put(stage, at, n, w->scale + at, buf);
+        p2pi_max_norm_scales(w, w->norm, p2pi_part_of(w->y, at, n), scale);
+        p2pi_fields_put(stage, at, n, scale, buf);
+        store_scales(w, at, n, scale);
     }
 }
 
@@ -53,7 +72,9 @@ emit_scales(const p2pi_max_norm *w, const p2pi_stage *stage, uint8_t *buf)
 static void
 own_fields(const p2pi_max_norm *w, const p2p_env *env, size_t at, size_t n, uint32_t *field)
 {
-    p2pi_max_norm_quantise(w, env, w->norm, at, p2pi_part_of(w->y, at, n), w->scale + at, field);
+    uint32_t scale[P2PI_CHUNK];
+
+    p2pi_max_norm_quantise(w, env, w->norm, at, p2pi_part_of(w->y, at, n), load_scales(w, at, n, scale), field);
 }
 
 static void
@@ -106,12 +127,11 @@ absorb_scales(p2pi_max_norm *w, const p2pi_stage *stage, const uint8_t *buf)
     for (size_t at = 0, n; at < w->y.dim; at += n) {
         n = p2pi_chunk_length(w->y.dim, at);
         p2pi_fields_get(stage, at, n, buf, least);
-        for (size_t i = 0; i < n; i++) {
+        for (size_t i = 0; i < n; i++)
             if (least[i] > w->scale[at + i])
                 return p2p_fail(P2P_EPROTO, "reduced stage: the smallest scale of an entry is %u: expected 0 to %u",
                                 least[i], w->scale[at + i]);
-            w->scale[at + i] = least[i];
-        }
+        store_scales(w, at, n, least);
     }
     return P2P_OK;
 }
@@ -136,7 +156,7 @@ p2pi_max_norm_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec resid
 {
     p2pi_max_norm *w = c->work;
     const p2pi_pipeline_work *p = c->operand[0]->work;
-    uint32_t field[P2PI_CHUNK];
+    uint32_t field[P2PI_CHUNK], scale[P2PI_CHUNK];
     p2pi_chunk chunk;
 
     if (p->s != NULL)
@@ -148,13 +168,13 @@ p2pi_max_norm_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec resid
         p2p_vec v = p2pi_chunk_vec(&chunk, n, y.type);
 
         p2pi_fields_get(&c->plan.stage[c->plan.stages - 1], at, n, w->sums, field);
-        p2pi_max_norm_mean(w, w->norm, c->shape.nodes, w->scale + at, field,
+        p2pi_max_norm_mean(w, w->norm, c->shape.nodes, load_scales(w, at, n, scale), field,
                            p->s != NULL ? v : p2pi_subvector(y, at, n));
         if (p->s != NULL)
             p2pi_pipeline_add(p, y, at, 1, v);
         if (residual.data != NULL) {
             own_fields(w, env, at, n, field);
-            p2pi_max_norm_mean(w, w->norm, 1, w->scale + at, field, v);
+            p2pi_max_norm_mean(w, w->norm, 1, scale, field, v);
             p2pi_pipeline_add(p, residual, at, -1, v);
         }
     }

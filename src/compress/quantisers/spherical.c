@@ -116,8 +116,8 @@ spherical_open(p2pi_quantiser *self)
     w->even = w->block + w->block % 2;
     w->direction = p2pi_arena_array(self->arena, w->tries * w->even, sizeof *w->direction);
     w->length = p2pi_arena_array(self->arena, w->tries, sizeof *w->length);
-    w->symbol = p2pi_arena_array(self->arena, self->shape.dim, sizeof *w->symbol);
-    w->value = p2pi_arena_array(self->arena, self->shape.dim, p2p_dtype_size(self->shape.type));
+    p2pi_arena_scratch(self->arena, &w->symbol, self->shape.dim, sizeof *w->symbol);
+    p2pi_arena_scratch(self->arena, &w->value, self->shape.dim, p2p_dtype_size(self->shape.type));
     self->params = 1;
     self->param_value[0] = (uint32_t)o->block;
     self->largest = (uint32_t)(w->log ? RADII * w->tries : w->tries) - 1;

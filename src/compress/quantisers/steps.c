@@ -224,8 +224,8 @@ steps_plan(p2pi_codec *c, p2pi_arena *arena)
                         (long long)o->blocks, d);
     self->h = p2pi_arena_array(arena, d, sizeof *self->h);
     self->norm = p2pi_arena_array(arena, (size_t)o->blocks, sizeof *self->norm);
-    self->uniform = p2pi_arena_array(arena, d, sizeof *self->uniform);
-    self->value = p2pi_take_vector(c, arena);
+    p2pi_arena_scratch(arena, &self->uniform, d, sizeof *self->uniform);
+    p2pi_scratch_vector(c, arena, &self->value);
     if (self->h == NULL)
         return P2P_ENOMEM;
     c->plan.bound = most_bytes(c) + P2PI_BITS_SPARE;

@@ -5,6 +5,7 @@
  *
  * Chen et al., AAAI 2018, arXiv:1712.02679.
  */
+#include "compress/error_memory.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline.h"
 
@@ -19,8 +20,9 @@ typedef struct {
 
 typedef struct {
     const adacomp_param *o;
-    p2p_vec residual, whole, half; /* R, G, H */
-    double *largest;               /* of each bin */
+    p2pi_error_memory residual; /* R; it is G while a message is made */
+    p2p_view x;
+    double *largest; /* of each bin */
     size_t bins;
     double scale;
 } binning;
@@ -40,7 +42,7 @@ bins_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 
         w->largest[b] = p2p_vec_norminf(p2pi_part_of(x, begin, end - begin));
         for (size_t i = begin; i < end && w->largest[b] > 0; i++)
-            if (fabs(p2p_vec_get(p2p_view_of(w->half), i)) >= w->largest[b])
+            if (fabs(p2p_vec_get(x, i) + (w->o->factor - 1) * p2p_vec_get(w->x, i)) >= w->largest[b])
                 index[k++] = (uint32_t)i;
     }
     P2PI_SUM(sum, w->bins, i, w->largest[i]);
@@ -86,11 +88,9 @@ adacomp_plan(p2pi_codec *c, p2pi_arena *arena)
     w->o = c->part[0].param;
     w->bins = (c->shape.dim - 1) / (size_t)w->o->bin + 1;
     w->largest = p2pi_arena_array(arena, w->bins, sizeof *w->largest);
-    w->whole = p2pi_take_vector(c, arena);
-    w->half = p2pi_take_vector(c, arena);
     if ((st = p2pi_private_pipeline(c, arena, &bins, &signs)) != P2P_OK)
         return st;
-    w->residual = p2pi_keep_state(c, "R", p2pi_take_vector(c, arena));
+    p2pi_error_memory_open(&w->residual, c, "R", arena);
     return P2P_OK;
 }
 
@@ -99,9 +99,8 @@ adacomp_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size
 {
     binning *w = c->work;
 
-    p2p_vec_combine(w->whole, 1, p2p_view_of(w->residual), 1, x);
-    p2p_vec_combine(w->half, 1, p2p_view_of(w->residual), w->o->factor, x);
-    return p2pi_encode_with_error(c, p2p_view_of(w->whole), env, buf, len, w->residual);
+    w->x = x;
+    return p2pi_error_memory_encode(&w->residual, 1, c, x, env, buf, len);
 }
 
 static const p2pi_scheme adacomp_scheme = { .encode = adacomp_encode };

@@ -36,7 +36,7 @@ open_blocks(p2pi_sparsifier *self)
     last = d - (w->blocks - 1) * w->block;
     self->least = (w->kept - 1) * w->block + last;
     self->most = w->kept < w->blocks ? w->kept * w->block : d;
-    w->chosen = p2pi_arena_array(self->arena, w->kept, sizeof *w->chosen);
+    p2pi_arena_scratch(self->arena, &w->chosen, w->kept, sizeof *w->chosen);
     return w;
 }
 
@@ -63,7 +63,7 @@ btopk_open(p2pi_sparsifier *self)
 
     self->sent = 1;
     p2pi_contractive(&self->constants, (double)w->kept / (double)w->blocks);
-    w->energy = p2pi_arena_array(self->arena, w->blocks, sizeof *w->energy);
+    p2pi_arena_scratch(self->arena, &w->energy, w->blocks, sizeof *w->energy);
     return p2pi_top_open(&w->top, w->blocks, self->arena);
 }
 

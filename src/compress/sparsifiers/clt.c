@@ -13,6 +13,7 @@
  */
 #include "compress/coding/bits.h"
 #include "compress/coding/varint.h"
+#include "compress/error_memory.h"
 #include "compress/frames/reals_frame.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/kernels/top_selection.h"
@@ -31,10 +32,10 @@ typedef struct {
     size_t k;
     p2pi_top top;
     uint32_t *index;
-    p2p_vec m;          /* kept */
-    p2p_vec x, u, sent; /* u = m + x, without -0 and denormals */
-    void *value;        /* k entries */
-    double *mean;       /* k, collective execution */
+    p2pi_error_memory m; /* it is U while a message is made */
+    p2p_view x;          /* collective execution */
+    void *value;         /* k entries */
+    double *mean;        /* k, collective execution */
 } leading;
 
 /* ---- a message alone */
@@ -61,40 +62,12 @@ leader_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 static const p2pi_sparsifier_vt leader_vt = { .open = leader_open, .pick = leader_pick };
 static const p2pi_compressor_vt leader = { .entry = { .name = "clt" }, .family = FAMILY, .sparsifier = &leader_vt };
 
-/* m += beta (x - sent), which is (1 - beta) m + beta (u - sent). */
-static void
-move_on(leading *w)
-{
-    p2p_vec_axpy(w->m, w->o->beta, p2p_view_of(w->x));
-    p2p_vec_axpy(w->m, -w->o->beta, p2p_view_of(w->sent));
-}
-
-/* P2P_EINVAL: an entry is not finite. */
-static p2p_status
-take(leading *w, p2p_view x)
-{
-    p2p_status st = p2pi_clean_input(x, w->x);
-
-    if (st != P2P_OK)
-        return st;
-    p2p_vec_combine(w->sent, 1, p2p_view_of(w->m), 1, p2p_view_of(w->x));
-    p2pi_clean(p2p_view_of(w->sent), w->u);
-    return P2P_OK;
-}
-
 static p2p_status
 clt_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
 {
-    leading *w = c->work;
-    p2pi_target sent = { w->sent, 0, 1, 1, 1 };
-    p2p_status st;
+    const leading *w = c->work;
 
-    if ((st = take(w, x)) != P2P_OK ||
-        (st = p2pi_codec_encode(c->operand[0], p2p_view_of(w->u), env, buf, len)) != P2P_OK ||
-        (st = p2pi_codec_decode(c->operand[0], env, buf, *len, &sent)) != P2P_OK)
-        return st;
-    move_on(w);
-    return P2P_OK;
+    return p2pi_error_memory_encode(&w->m, w->o->beta, c, x, env, buf, len);
 }
 
 /* ---- opening */
@@ -124,13 +97,10 @@ clt_plan(p2pi_codec *c, p2pi_arena *arena)
     w->index = p2pi_arena_array(arena, w->k, sizeof *w->index);
     w->value = p2pi_arena_array(arena, w->k, p2p_dtype_size(c->shape.type));
     w->mean = p2pi_arena_array(arena, w->k, sizeof *w->mean);
-    w->x = p2pi_take_vector(c, arena);
-    w->u = p2pi_take_vector(c, arena);
-    w->sent = p2pi_take_vector(c, arena);
     if ((st = p2pi_top_open(&w->top, c->shape.dim, arena)) != P2P_OK ||
         (st = p2pi_private_pipeline(c, arena, &leader, NULL)) != P2P_OK)
         return st;
-    w->m = p2pi_keep_state(c, "m", p2pi_take_vector(c, arena));
+    p2pi_error_memory_open(&w->m, c, "m", arena);
     plan_stages(c, w);
     return P2P_OK;
 }
@@ -145,7 +115,7 @@ write_support(const p2pi_codec *c, leading *w, uint8_t *buf)
     uint8_t *at = buf + P2PI_FRAME_HEAD;
     p2pi_index_code code;
 
-    p2pi_top_select(&w->top, p2p_view_of(w->u), w->k, w->index);
+    p2pi_top_select(&w->top, p2p_view_of(w->m.e), w->k, w->index);
     code = p2pi_index_choose(w->index, w->k, c->shape.dim, P2PI_INDEX_AUTO);
     at = p2pi_varint_write(at, 0);
     at = p2pi_varint_write(at, 0);
@@ -181,13 +151,16 @@ clt_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *b
     p2p_status st;
 
     (void)env;
-    if (stage == 0) {
-        if ((st = take(w, x)) == P2P_OK)
-            write_support(c, w, buf);
-        return st;
+    if (stage > 0) {
+        p2pi_gather(p2p_view_of(w->m.e), w->index, 1, picked);
+        return p2pi_reals_stage_write(c->real, p2p_view_of(picked), buf);
     }
-    p2pi_gather(p2p_view_of(w->u), w->index, 1, picked);
-    return p2pi_reals_stage_write(c->real, p2p_view_of(picked), buf);
+    if ((st = p2pi_check_input(x)) != P2P_OK)
+        return st;
+    w->x = x;
+    p2p_vec_axpy(w->m.e, 1, x);
+    write_support(c, w, buf);
+    return P2P_OK;
 }
 
 static p2p_status
@@ -201,22 +174,24 @@ clt_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
     return p2pi_reals_stage_mean(c->real, c->shape, buf, (p2p_vec){ w->mean, w->k, P2P_F64 });
 }
 
-/* The residual is what is left of u. */
+/* The residual is what is left of U. If the all-reduce is lost, U stays in the memory. */
 static p2p_status
 clt_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
 {
-    leading *w = c->work;
+    const leading *w = c->work;
+    const p2p_view sent = { w->value, w->k, c->shape.type };
 
     (void)env;
-    p2p_vec_zero(y);
-    p2p_vec_zero(w->sent);
-    for (size_t j = 0; j < w->k; j++) {
-        p2p_vec_set(y, w->index[j], w->mean[j]);
-        p2p_vec_set(w->sent, w->index[j], p2p_vec_get(p2p_view_of(w->u), w->index[j]));
+    if (residual.data != NULL) {
+        p2p_vec_copy(residual, p2p_view_of(w->m.e));
+        p2pi_scatter_add(residual, w->index, -1, sent);
     }
-    if (residual.data != NULL)
-        p2p_vec_combine(residual, 1, p2p_view_of(w->u), -1, p2p_view_of(w->sent));
-    move_on(w);
+    if (w->o->beta < 1)
+        p2p_vec_axpy(w->m.e, w->o->beta - 1, w->x);
+    p2pi_scatter_add(w->m.e, w->index, -w->o->beta, sent);
+    p2p_vec_zero(y);
+    for (size_t j = 0; j < w->k; j++)
+        p2p_vec_set(y, w->index[j], w->mean[j]);
     return P2P_OK;
 }
 

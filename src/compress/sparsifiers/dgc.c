@@ -53,8 +53,8 @@ dgc_open(p2pi_sparsifier *self)
 
     w->k = p2p_count_of(o->k, d);
     choose_stride(w, o, d);
-    w->reached = p2pi_arena_array(self->arena, d, sizeof *w->reached);
-    w->chosen = p2pi_arena_array(self->arena, d, sizeof *w->chosen);
+    p2pi_arena_scratch(self->arena, &w->reached, d, sizeof *w->reached);
+    p2pi_arena_scratch(self->arena, &w->chosen, d, sizeof *w->chosen);
     w->value = (p2p_vec){ p2pi_arena_array(self->arena, d, p2p_dtype_size(self->shape.type)), 0, self->shape.type };
     self->most = w->k;
     self->sent = self->picks_raw = 1;

@@ -117,11 +117,11 @@ fastsgd_plan(p2pi_codec *c, p2pi_arena *arena)
     w->o = c->part[0].param;
     w->base = (float)w->o->base;
     w->k = w->o->tau == P2P_AUTO_INT ? p2p_count_of(w->o->share, d) : 0;
-    w->index = p2pi_arena_array(arena, d, sizeof *w->index);
-    w->q = p2pi_arena_array(arena, d, sizeof *w->q);
-    w->negative = p2pi_arena_array(arena, d, 1);
+    p2pi_arena_scratch(arena, &w->index, d, sizeof *w->index);
+    p2pi_arena_scratch(arena, &w->q, d, sizeof *w->q);
+    p2pi_arena_scratch(arena, &w->negative, d, 1);
     w->power = p2pi_arena_array(arena, POWERS, sizeof *w->power);
-    w->x = p2pi_take_vector(c, arena);
+    p2pi_scratch_vector(c, arena, &w->x);
     if ((st = p2pi_top_open(&w->top, d, arena)) != P2P_OK || (st = set_range(w, c->shape.type)) != P2P_OK)
         return st;
     c->plan.bound = bound_of(w, d);

@@ -51,8 +51,8 @@ blocks_open(p2pi_sparsifier *self)
 
     w->size = p2p_count_of(o->k, d);
     w->count = (d - 1) / w->size + 1;
-    w->rank = p2pi_arena_array(self->arena, d, sizeof *w->rank);
-    w->spare = p2pi_arena_array(self->arena, d, sizeof *w->spare);
+    p2pi_arena_scratch(self->arena, &w->rank, d, sizeof *w->rank);
+    p2pi_arena_scratch(self->arena, &w->spare, d, sizeof *w->spare);
     w->weight = p2pi_arena_array(self->arena, w->count, sizeof *w->weight);
     self->most = w->size;
     self->least = d - (w->count - 1) * w->size;

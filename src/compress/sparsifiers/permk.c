@@ -39,7 +39,7 @@ permk_open(p2pi_sparsifier *self)
             P2P_EINVAL,
             "compressor \"permk\": part=rank: with %zu entries, some of the %zu nodes never send; use part=drawn", d,
             n);
-    w->order = p2pi_arena_array(self->arena, d, sizeof *w->order);
+    p2pi_arena_scratch(self->arena, &w->order, d, sizeof *w->order);
     w->owner = p2pi_arena_array(self->arena, n, sizeof *w->owner);
     self->least = d / n;
     self->most = (d - 1) / n + 1;

@@ -46,7 +46,7 @@ randk_open(p2pi_sparsifier *self)
         return p2p_fail(P2P_EINVAL, "compressor \"randk\": index needs a support in the message: write send=1 too");
     randk_constants(self, o, (double)k / (double)self->shape.dim);
     if (o->draw == WHOLE)
-        work->order = p2pi_arena_array(self->arena, self->shape.dim, sizeof *work->order);
+        p2pi_arena_scratch(self->arena, &work->order, self->shape.dim, sizeof *work->order);
     return p2pi_subset_open(&work->subset, self->shape.dim, k, self->arena);
 }
 

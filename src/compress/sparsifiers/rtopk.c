@@ -50,7 +50,7 @@ rtopk_open(p2pi_sparsifier *self)
     self->least = self->most = k;
     self->sent = 1;
     set_constants(self, o->scale, (double)k, (double)r);
-    w->largest = p2pi_arena_array(self->arena, r, sizeof *w->largest);
+    p2pi_arena_scratch(self->arena, &w->largest, r, sizeof *w->largest);
     if (p2pi_top_open(&w->top, d, self->arena) != P2P_OK)
         return P2P_ENOMEM;
     return p2pi_subset_open(&w->subset, r, k, self->arena);

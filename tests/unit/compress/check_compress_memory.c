@@ -1,7 +1,8 @@
 /*
  * Without memory: opening fails cleanly at every allocation, and a compressor once opened needs no more, whatever it
- * encodes or is sent.
+ * encodes or is sent. Other compressors may overwrite its scratch arrays between two calls.
  */
+#include "compress/layered_spec.h"
 #include "compressor_specs.h"
 #include "failing_memory.h"
 #include "runner.h"
@@ -64,6 +65,42 @@ START_TEST(rounds_allocate_nothing)
 }
 END_TEST
 
+static void
+overwrite(const p2pi_slots *slots)
+{
+    for (size_t i = 0; i < P2PI_SCRATCH_SLOTS && slots->data[i] != NULL; i++)
+        memset(slots->data[i], 0xa5, slots->bytes[i]);
+}
+
+START_TEST(scratch_arrays_keep_nothing_between_calls)
+{
+    const p2p_shape shape = { D, P2P_F64, 4 };
+    p2p_random r = p2p_random_open(2, 0, 0, 0);
+    p2p_compressor *alone, *sharing;
+    p2pi_slots slots = { 0 };
+    double z[D];
+
+    ck_ok(p2p_compressor_new(&alone, compressor_spec_at((size_t)_i), &shape));
+    ck_ok(p2p_compressor_new(&sharing, compressor_spec_at((size_t)_i), &shape));
+    p2pi_compressor_share(sharing, &slots);
+    for (p2p_env e = env; e.round < 4; e.round++) {
+        size_t len, other_len;
+
+        p2p_random_normal(&r, D, x);
+        ck_ok(p2p_compressor_encode(alone, (p2p_view){ x, D, P2P_F64 }, &e, lean, CAP, &len));
+        ck_ok(p2p_compressor_decode(alone, &e, lean, len, (p2p_vec){ y, D, P2P_F64 }));
+        overwrite(&slots);
+        ck_ok(p2p_compressor_encode(sharing, (p2p_view){ x, D, P2P_F64 }, &e, frame, CAP, &other_len));
+        overwrite(&slots);
+        ck_ok(p2p_compressor_decode(sharing, &e, lean, len, (p2p_vec){ z, D, P2P_F64 }));
+        ck_assert_msg(len == other_len && memcmp(lean, frame, len) == 0 && memcmp(y, z, sizeof z) == 0,
+                      "%s, round %u", p2p_compressor_spec(alone), (unsigned)e.round);
+    }
+    p2p_compressor_destroy(&alone);
+    p2p_compressor_destroy(&sharing);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -73,6 +110,7 @@ main(void)
 
     tcase_add_loop_test(tc, every_allocation_may_fail, 0, specs);
     tcase_add_loop_test(tc, rounds_allocate_nothing, 0, specs);
+    tcase_add_loop_test(tc, scratch_arrays_keep_nothing_between_calls, 0, specs);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }
