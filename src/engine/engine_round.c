@@ -310,8 +310,10 @@ close_hop(p2pi_engine *self)
 
     for (size_t i = 0; i < self->parts.count; i++)
         self->parts.at[i]->comm.hop.number += self->at.handed > 0;
-    if (complete)
+    if (complete) {
+        p2pi_window_close(&self->parts, self->at.first, self->at.end);
         open_window(self, self->at.end % self->parts.count);
+    }
     begin_hop(&self->at);
     if (complete && self->at.first == 0) {
         self->at.stage++;

@@ -1,5 +1,6 @@
 #include "engine/windows.h"
 
+#include "base/long_memory.h"
 #include "collective/root_routes.h"
 
 #include <math.h>
@@ -47,15 +48,28 @@ suits_windows(const p2pi_part *part)
     return part->comm.group.sends == NULL || part->comm.group.tracked;
 }
 
-/* A program that updates the model itself has a model and a gradient besides the vectors of the node. */
-static double
-bytes_of_unit(const p2pi_engine_config *config, double vector)
+static int
+has_error_feedback(const p2pi_part *part)
 {
-    enum { FEW_CHUNKS = 8 }; /* their memory is not worth more hops */
+    int found = 0;
+
+    for (const p2p_collective *c = part->collectives; c != NULL; c = c->next)
+        found |= c->memory == P2P_ERROR;
+    return found;
+}
+
+/*
+ * A program that updates the model itself has a model and a gradient besides the vectors of the node. The vector of the
+ * error feedback leaves even less memory for messages.
+ */
+static double
+bytes_of_unit(const p2pi_engine_config *config, double vector, int feedback)
+{
+    const double few_chunks = (feedback ? 2 : 8) * (double)config->chunk; /* their memory is not worth more hops */
 
     if (!(p2p_problem_flags(config->problem) & P2P_PROBLEM_UPDATES))
         return vector;
-    return fmax(vector / 4, fmin(vector, FEW_CHUNKS * (double)config->chunk));
+    return fmax(vector / (feedback ? 16 : 4), fmin(vector, few_chunks));
 }
 
 void
@@ -69,7 +83,8 @@ p2pi_windows_choose(const p2pi_parts *parts, const p2pi_engine_config *config)
         unit += (double)p2pi_bytes_of(parts->at[i]->context.x);
         total += bytes_of_part(parts->at[i]);
     }
-    unit = bytes_of_unit(config, unit) / ((double)p2pi_group_largest_degree(&parts->at[0]->comm.group) + 1);
+    unit = bytes_of_unit(config, unit, has_error_feedback(parts->at[0])) /
+           ((double)p2pi_group_largest_degree(&parts->at[0]->comm.group) + 1);
     capacity = (total <= only_window * unit ? only_window : first_window) * unit;
     for (size_t i = 0; i < parts->count; i++) {
         const double bytes = bytes_of_part(parts->at[i]);
@@ -87,4 +102,13 @@ p2pi_window_end(const p2pi_parts *parts, size_t first)
     while (end < parts->count && !parts->at[end]->begins_window)
         end++;
     return end;
+}
+
+void
+p2pi_window_close(const p2pi_parts *parts, size_t first, size_t end)
+{
+    for (size_t i = first; i < end && end - first < parts->count; i++)
+        for (const p2pi_transfer *t = parts->at[i]->comm.hop.opened; t != NULL; t = t->next)
+            if (t->out == t->buffer)
+                p2pi_discard_pages(t->buffer, t->bound);
 }
