@@ -297,6 +297,49 @@ def test_the_overlap_changes_no_result(method):
     assert np.array_equal(run(lambda swarm: node(swarm, True), swarm), run(lambda swarm: node(swarm, False), swarm))
 
 
+class Destructive(torch.optim.SGD):
+    """Changes the gradients, and replaces the memory of the parameters."""
+
+    def step(self):
+        for parameter in self.param_groups[0]["params"]:
+            parameter.data = parameter.data - parameter.grad.mul_(0.01)
+
+
+@pytest.mark.parametrize(
+    "kind, options",
+    [
+        *((getattr(torch.optim, name), {}) for name in "Adadelta Adagrad Adamax AdamW NAdam RMSprop Rprop".split()),
+        (torch.optim.Adam, {"weight_decay": 0.1, "maximize": True}),
+        (torch.optim.SGD, {"momentum": 0.9, "nesterov": True}),
+        (torch.optim.SGD, {"momentum": 0.9, "nesterov": True, "foreach": True}),
+        (Destructive, {}),
+    ],
+)
+def test_a_prediction_changes_no_gradient_and_no_parameter(kind, options):
+    def trained(overlap):
+        model = network()
+        inner = kind(model.parameters(), lr=0.01, **options)
+        optimizer = Optimizer(inner, model, exact_swarm(1, rank=0, part=64), overlap=overlap)
+        train(model, optimizer, 0, range(6))
+        optimizer.leave()
+        return flat(model)
+
+    assert np.array_equal(trained(True), trained(False))
+
+
+@pytest.mark.parametrize("compressor", ["maxnorm", "clt:k=20%,beta=0.5"])
+def test_an_all_reduce_of_several_phases_gets_the_same_update_with_the_overlap(compressor):
+    def node(swarm, overlap):
+        model = network()
+        optimizer = Optimizer(momentum(model), model, swarm, overlap=overlap)
+        train(model, optimizer, swarm.rank, range(STEPS))
+        optimizer.leave()
+        return flat(model)
+
+    swarm = local_swarm(3, method="sgd:step=1", topology="ring", compressor=compressor, part=64)
+    assert np.array_equal(*(run(lambda swarm: node(swarm, overlap), swarm) for overlap in (True, False)))
+
+
 @pytest.mark.parametrize("method", ["sgd", "choco", "cold", "diloco"])
 def test_the_overlap_keeps_no_copy_of_the_model(method):
     def tensor_bytes():

@@ -1,8 +1,9 @@
 """Sends the updates of the last layers while backward() computes the first ones.
 
-When the gradients of a bucket are final, a copy of the optimizer predicts its new values, and the node sends them. The
-real step follows as usual. The first prediction is only a rehearsal. If the program changes the gradients or a
-prediction is wrong, the overlap ends. The next round then sends the error of the prediction.
+When the gradients of a bucket are final, a copy of the optimizer predicts its new values in place, and the node sends
+them. The old values then return, and the real step follows as usual. The first prediction is only a rehearsal. If the
+program changes the gradients or a prediction is wrong, the overlap ends. The next round then sends the error of the
+prediction.
 
 A program may clip or discard only its rare large gradients. These therefore wait for the real step.
 
@@ -56,6 +57,17 @@ class _Scratch:
         finally:
             self._used = used
 
+    @contextlib.contextmanager
+    def restoring(self, tensors: list[torch.Tensor]) -> Iterator[None]:
+        """The tensors get their present values again at the end of this block."""
+        with self.scope():
+            copies = list(map(self.copy, tensors))
+            try:
+                yield
+            finally:
+                for tensor, values in zip(tensors, copies):
+                    tensor.copy_(values)
+
     def copy(self, value: Any) -> Any:
         if not isinstance(value, torch.Tensor):
             return copy.deepcopy(value)
@@ -69,23 +81,31 @@ class _Scratch:
         return self._memory[begin : begin + size].view(value.dtype).view(value.shape).copy_(value.detach())
 
 
-def _predict(
-    optimizer: torch.optim.Optimizer, parameters: list[torch.Tensor], scratch: _Scratch
-) -> list[torch.Tensor]:
-    """Return the parameters after a step, without a change of the optimizer."""
-    twins = {parameter: scratch.copy(parameter.data) for parameter in parameters}
+def _keeps_gradients(optimizer: torch.optim.Optimizer) -> bool:
+    """The optimizers of torch change no gradient, except in the implementations for many tensors at once."""
+    if not type(optimizer).__module__.startswith("torch.optim"):
+        return False
+    return not any(group.get("foreach") or group.get("fused") for group in optimizer.param_groups)
+
+
+def _predict(optimizer: torch.optim.Optimizer, parameters: list[torch.Tensor], scratch: _Scratch) -> None:
+    """Do a step on the memory of the parameters. It changes neither their versions nor the optimizer."""
+    twins = {parameter: parameter.data for parameter in parameters}
     groups = [
         {**group, "params": [twins[p] for p in group["params"] if p in twins]} for group in optimizer.param_groups
     ]
     state: Any = collections.defaultdict(dict)
+    keeps_gradients = _keeps_gradients(optimizer)
     with scratch.scope():
         for parameter, twin in twins.items():
-            twin.grad = scratch.copy(parameter.grad)
+            twin.grad = parameter.grad if keeps_gradients and twin.is_cpu else scratch.copy(parameter.grad)
             state[twin] = {key: scratch.copy(value) for key, value in optimizer.state.get(parameter, {}).items()}
         shadow = object.__new__(type(optimizer))
         shadow.__setstate__({"defaults": optimizer.defaults, "state": state, "param_groups": groups})
         shadow.step()
-    return [twin.data for twin in twins.values()]
+    for parameter, twin in twins.items():
+        if twin.data_ptr() != parameter.data_ptr():  # the optimizer has replaced the memory
+            parameter.data.copy_(twin)
 
 
 def _digest(tensor: torch.Tensor) -> bytes:
@@ -150,30 +170,29 @@ class Overlap:
         parameters = [self._layers[index].parameter for index in bucket]
         if not peak.admits(parameters) and self._sends:
             return
-        with self._scratch.scope():
+        with self._scratch.restoring([parameter.data for parameter in parameters]):
             try:
-                values = _predict(self._optimizer, parameters, self._scratch)
+                _predict(self._optimizer, parameters, self._scratch)
             except Exception as error:
                 return self._give_up(f"the optimizer cannot update single layers ({error!r})")
-            for index, parameter, value in zip(bucket, parameters, values):
+            for index, parameter in zip(bucket, parameters):
                 if not self._sends:
-                    self._digests[index] = _digest(value)
-                if not self._sends or self._send(index, value):
+                    self._digests[index] = _digest(parameter)
+                if not self._sends or self._send(index):
                     self._versions[index] = _version(parameter)
 
-    def _send(self, index: int, value: torch.Tensor) -> bool:
+    def _send(self, index: int) -> bool:
         layer = self._layers[index]
-        with self._scratch.scope():
-            point = self._scratch.copy(layer.piece)
+        separate = layer.parameter.data_ptr() != layer.address
+        with self._scratch.restoring([layer.piece] if separate else []):
+            if separate:
+                layer.store(layer.parameter.data)
             try:
-                layer.store(value)
                 self._node.layer(index)
-                self._remember(index)
-                return True
             except Diverged:
                 return False
-            finally:
-                layer.piece.copy_(point)
+            self._remember(index)
+        return True
 
     def _remember(self, index: int) -> None:
         """The node is asked only once, because the call waits until it has encoded the layer."""
