@@ -4,7 +4,8 @@
 
 #include <math.h>
 
-enum { LONG_VECTOR = 4096, LONG_EVERY = 16 };
+/* The movement of a vector with more than ALWAYS_UP_TO entries is measured only every MEASURE_EVERY rounds. */
+enum { ALWAYS_UP_TO = 4096, MEASURE_EVERY = 16 };
 
 /* In a large swarm, one of the many nodes notices a divergence. */
 size_t
@@ -50,7 +51,7 @@ estimate(const p2pi_movement *self, p2p_view x)
 void
 p2pi_movement_begin(p2pi_movement *self, uint32_t round, p2p_view x)
 {
-    self->measuring = x.dim <= LONG_VECTOR || round % LONG_EVERY == 0;
+    self->measuring = x.dim <= ALWAYS_UP_TO || round % MEASURE_EVERY == 0;
     if (self->measuring && self->before.dim == x.dim)
         p2p_vec_copy(self->before, x);
     else if (self->measuring)
