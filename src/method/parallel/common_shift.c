@@ -7,9 +7,54 @@
  *     tracking    C(v_i + e_i)    G            h_i += rate q_i;  H += rate G;  the source uses h_i and H
  *
  * H still contains the shift of a failed node. The root therefore stores all h_i, and adds the difference between
- * their mean and H to the mean of the messages.
+ * their mean and H to the mean of the messages. With an all-reduce, no node has all h_i. The nodes then get this
+ * difference from time to time by an uncompressed all-reduce, and add it to H.
  */
 #include "method/parallel/sources.h"
+
+#include <math.h>
+
+/* The balance adds at most 10 % to the bits, and 2 % without compression. */
+static p2p_status
+open_balance(p2pi_compose *base, p2p_context *m)
+{
+    const p2p_collective_config config = { .route = P2P_ALL_REDUCE,
+                                           .compressor = "identity",
+                                           .flags = P2P_SUMMED | P2P_SUM_ONLY };
+    p2pi_shifts *self = base->link;
+    const p2p_compressor_constants *c;
+    const p2p_status st = p2p_constants(m, p2pi_up_spec(base, m), 0, &c, NULL);
+
+    if (st != P2P_OK)
+        return st;
+    self->balance_every = fmax(50, ceil(10 / p2pi_payload_share(m->setting, c)));
+    return p2p_open(m, &self->balance, &config);
+}
+
+static int
+balances(const p2pi_shifts *self, const p2p_context *m)
+{
+    return self->balance != NULL && fmod(m->round + 1.0, self->balance_every) == 0;
+}
+
+static p2p_status
+send_balance(const p2pi_shifts *self, p2p_context *m)
+{
+    if (!balances(self, m))
+        return P2P_OK;
+    p2p_vec_sub(self->q, p2p_view_of(self->h), p2p_view_of(self->h_all));
+    return p2p_send(m, self->balance, p2p_view_of(self->q));
+}
+
+static p2p_status
+receive_balance(const p2pi_shifts *self, p2p_context *m)
+{
+    p2p_status st = P2P_OK;
+
+    if (balances(self, m) && (st = p2p_receive(m, self->balance, self->q)) == P2P_OK)
+        p2p_vec_axpy(self->h_all, 1, p2p_view_of(self->q));
+    return st;
+}
 
 static p2p_status
 open_shifts(p2pi_compose *base, p2p_context *m)
@@ -21,7 +66,10 @@ open_shifts(p2pi_compose *base, p2p_context *m)
         (st = p2p_vector(m, "h-all", P2P_COMMON, 0, &self->h_all)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q)) != P2P_OK)
         return st;
-    return p2pi_open_up(base, m, "shifts", p2pi_is_summed(base, m) ? P2P_FORGET : P2P_STORED);
+    if (!p2pi_is_summed(base, m))
+        return p2pi_open_up(base, m, "shifts", P2P_STORED);
+    st = p2pi_open_up(base, m, "shifts", P2P_FORGET);
+    return st == P2P_OK ? open_balance(base, m) : st;
 }
 
 static p2p_status
@@ -54,7 +102,8 @@ receive(void *instance, p2p_context *m)
     const p2pi_shifts *self = base->link;
     p2p_status st = base->opening.memory == P2P_STORED ? gather(base, m) : p2pi_receive_up(base, m);
 
-    if (st != P2P_OK || base->absent || (st = p2p_sent(m, base->up, self->q)) != P2P_OK)
+    if (st != P2P_OK || base->absent || (st = receive_balance(self, m)) != P2P_OK ||
+        (st = p2p_sent(m, base->up, self->q)) != P2P_OK)
         return st;
     p2p_vec_axpy(self->h, self->rate, p2p_view_of(self->q));
     if (self->e.data != NULL)
@@ -88,10 +137,11 @@ shift_send(void *instance, p2p_context *m)
 {
     p2pi_compose *base = instance;
     const p2pi_shifts *self = base->link;
+    const p2p_status st = send_balance(self, m);
 
     if (!base->absent)
         p2p_vec_axpy(m->g, -1, p2p_view_of(self->h));
-    return p2pi_send_up(base, m);
+    return st == P2P_OK ? p2pi_send_up(base, m) : st;
 }
 
 static p2p_status
@@ -130,7 +180,10 @@ tracking_send(void *instance, p2p_context *m)
 {
     p2pi_compose *base = instance;
     const p2pi_shifts *self = base->link;
+    const p2p_status st = send_balance(self, m);
 
+    if (st != P2P_OK)
+        return st;
     if (self->e.data == NULL)
         return p2pi_send_up(base, m);
     p2p_vec_axpby(self->e, 1, p2p_view_of(m->g), p2pi_error_weight(base, m));

@@ -11,6 +11,8 @@ typedef struct {
     double rate;   /* h += rate q */
     double weight; /* of the shifts in the direction */
     p2p_vec h, h_all, e, q;
+    p2p_collective *balance; /* NULL: the root stores the shifts */
+    double balance_every;    /* rounds */
 } p2pi_shifts;
 
 extern const p2pi_link p2pi_up_shift, p2pi_up_tracking;
