@@ -425,9 +425,9 @@ typedef struct {
 } p2p_heard;
 
 /**
- * Get received vector number i, in ascending order of node. The vector of this node is included. Returns 0 if there
- * is no vector i. Only for P2P_GOSSIP and P2P_GATHER. With references, v is the message, not the reference. v is
- * valid until the next call with a collective.
+ * Get received vector number i, in ascending order of node. The vector of this node is included, except in a gather at
+ * a root that only serves (p2p_node_serve). Returns 0 if there is no vector i. Only for P2P_GOSSIP and P2P_GATHER.
+ * With references, v is the message, not the reference. v is valid until the next call with a collective.
  */
 P2P_API int p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out);
 /** Returns the compression error or the reference that this node stores for c. */

@@ -379,8 +379,9 @@ P2P_API p2p_status p2p_node_disconnect(p2p_node *self, double seconds);
  * Own loop: let the centre of a star serve the other nodes after the end of its own data. Call this function after
  * P2P_EVENT_GRADIENT. The program then reports gradients of zeros, or leaves x unchanged, until the run ends.
  *
- * The mean leaves out the vectors of this node, unless the aggregator is robust. The node ends with P2P_END_LEFT when
- * all neighbours have left or failed. It does no round without them.
+ * Each gather and all-reduce treats the vectors of this node like those of a failed worker, unless the aggregator is
+ * robust. Gossip still mixes its model. The node ends with P2P_END_LEFT when all neighbours have left or failed. It
+ * does no round without them.
  *
  * @return P2P_OK; P2P_ENOTSUP: the node is no such centre, so it can disconnect; P2P_EINVAL: it is not in its rounds.
  */

@@ -60,7 +60,9 @@ has_summand(const reduction *self, size_t member)
 {
     const p2pi_group *g = &self->comm->group;
 
-    return member == g->degree || (g->member[member].heard && is_usable(self, self->transfer->message[member].len));
+    if (member == g->degree)
+        return p2pi_group_counts(g, member);
+    return g->member[member].heard && is_usable(self, self->transfer->message[member].len);
 }
 
 /* Reals are checked before they are summed, so that their sender is known. */
@@ -317,6 +319,8 @@ reduce_all(reduction *self)
     for (size_t i = 0; i <= g->degree; i++)
         if (has_summand(self, p2pi_group_ordered(g, i)))
             take(self, p2pi_group_ordered(g, i), count++ > 0, self->total);
+    if (count == 0)
+        return;
     if (self->comm->channel != NULL)
         add_noise(self);
     replace_missing(self, count, self->total);

@@ -270,6 +270,8 @@ p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out)
     for (size_t k = 0; k <= g->degree; k++) {
         const size_t j = p2pi_group_ordered(g, k);
 
+        if (c->route == &p2pi_route_gather && !p2pi_group_counts(g, j))
+            continue;
         if ((j == g->degree || g->member[j].heard) && i-- == 0)
             return read_member(c, j, out);
     }

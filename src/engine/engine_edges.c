@@ -41,10 +41,11 @@ p2pi_engine_changed(p2pi_engine *self, int down)
     }
 }
 
+/* A robust aggregator needs the vector of the root, which is the only one that it can trust. */
 void
 p2pi_engine_abstain(p2pi_engine *self)
 {
-    for (size_t i = 0; i < self->parts.count; i++)
+    for (size_t i = 0; i < self->parts.count && !comm_of(self, i)->screening.robust; i++)
         comm_of(self, i)->group.abstains = 1;
 }
 

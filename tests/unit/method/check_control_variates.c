@@ -36,6 +36,40 @@ START_TEST(the_rest_find_their_own_optimum)
 }
 END_TEST
 
+static const struct {
+    const char *method, *compressor;
+} served[] = {
+    { "sgd:step=0.5/L", "identity" },
+    { "ef21:step=0.2/L", "topk:k=50%" },
+    { "scaffnew", "identity" },
+    { "scaffold:step=0.2/L,tau=5", "identity" },
+    { "fedcomgate:step=0.2/L,tau=5", "identity" },
+    { "compose:estimator=shift,step=0.2/L", "identity" },
+    { "compressed-scaffnew", "auto" },
+    { "fednl", "topk:k=50%" },
+    { "allreduce:step=0.5/L", "identity" },
+    { "scafflix:alpha=1", "identity" },
+    { "compose:estimator=shift,collective=all-reduce,step=0.2/L", "identity" },
+};
+
+/* The root keeps its gradients here, so that each use of them moves the result. */
+START_TEST(a_root_that_only_serves_does_not_count)
+{
+    const int is_in[NODES] = { 0, 1, 1, 1, 1 };
+    static trial t;
+
+    trial_open(&t, "star", NODES, "quadratic:dim=20", P2P_F64, 3);
+    ck_ok(trial_start(&t, served[_i].method, served[_i].compressor));
+    ck_ok(lockstep_rounds(&t.swarm, 0, 30));
+    p2pi_engine_abstain(t.swarm.engines[0]);
+    ck_ok(lockstep_rounds(&t.swarm, 30, 1500));
+    trial_optimum(&t, is_in);
+    ck_assert_double_lt(
+        p2p_vec_distance(p2pi_engine_iterate(t.swarm.engines[1]), (p2p_view){ t.optimum, t.d, P2P_F64 }), 1e-9);
+    trial_close(&t);
+}
+END_TEST
+
 Suite *
 control_variates_suite(void)
 {
@@ -43,6 +77,7 @@ control_variates_suite(void)
     TCase *tc = tcase_create("control variates");
 
     tcase_add_loop_test(tc, the_rest_find_their_own_optimum, 0, 9);
+    tcase_add_loop_test(tc, a_root_that_only_serves_does_not_count, 0, sizeof served / sizeof *served);
     suite_add_tcase(suite, tc);
     return suite;
 }
