@@ -134,7 +134,7 @@ take_seals(p2pi_machine *self, const p2pi_letter *letter)
 static int
 has_begun_round(const p2pi_machine *self)
 {
-    return self->run.activity > (self->setup.gradient.data != NULL ? P2PI_RESTORING : P2PI_BETWEEN);
+    return self->run.activity > (p2pi_has_own_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
 }
 
 static p2pi_change

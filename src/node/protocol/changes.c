@@ -109,7 +109,7 @@ p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change)
 static int
 is_last_program(const p2pi_machine *self)
 {
-    return self->setup.gradient.data != NULL && !self->run.needs_root && p2pi_members_all_left(self->members);
+    return p2pi_has_own_loop(self) && !self->run.needs_root && p2pi_members_all_left(self->members);
 }
 
 /* A Byzantine node does not wait for other Byzantine nodes. A node that has sent no vector is about to join. */

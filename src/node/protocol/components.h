@@ -135,4 +135,14 @@ struct p2pi_machine {
     } end;
 };
 
+/**
+ * Returns 1 if a program drives the node with its own loop. Such a node computes no gradient itself, has slow rounds, and
+ * leaves when its data end.
+ */
+static inline int
+p2pi_has_own_loop(const p2pi_machine *self)
+{
+    return self->setup.gradient.data != NULL;
+}
+
 #endif

@@ -122,7 +122,7 @@ why_no_bound(const p2pi_machine *self)
         return "the aggregator expects Byzantine nodes, which could falsify the mean gradient";
     if (self->given.filter.size > 0 && self->given.role == NULL)
         return "a check would send vectors that have not passed the filter";
-    if (self->setup.gradient.data != NULL && !(p2p_problem_flags(self->given.problem) & P2P_PROBLEM_ZERO))
+    if (p2pi_has_own_loop(self) && !(p2p_problem_flags(self->given.problem) & P2P_PROBLEM_ZERO))
         return "the program computes the gradients in its own loop";
     return p2pi_bound_exists(self->given.problem) ? NULL : "the problem is not known to be strongly convex";
 }
@@ -243,7 +243,7 @@ p2pi_machine_leave(p2pi_machine *self, double now)
 p2p_status
 p2pi_machine_serve(p2pi_machine *self)
 {
-    if (self->node.phase != P2PI_RUNNING || self->setup.gradient.data == NULL)
+    if (self->node.phase != P2PI_RUNNING || !p2pi_has_own_loop(self))
         return p2p_fail(P2P_EINVAL, "node %u cannot serve: expected an own loop in its rounds", self->node.rank);
     if (!p2pi_engine_traits_of(self->engine)->centre)
         return p2p_fail(P2P_ENOTSUP, "node %u cannot serve: expected the centre of a star", self->node.rank);

@@ -127,7 +127,7 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
         p2pi_optimality_send(self->optimality, self->run.hops);
     if ((st = p2pi_outbox_vector(self->outbox, task, &header)) == P2P_OK)
         st = p2pi_seals_sent(self->seals, &header, task);
-    if (self->setup.gradient.data != NULL) /* own loops: see watch_sends in ticks.c */
+    if (p2pi_has_own_loop(self)) /* see watch_sends in ticks.c */
         return st;
     for (size_t i; st == P2P_OK && (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
         p2pi_changes_apply(self, i, P2PI_UNREACHABLE);

@@ -426,7 +426,7 @@ open_agreement(p2pi_machine *self)
 static p2p_status
 prepare_join(p2pi_machine *self, size_t i)
 {
-    const int has_state = p2pi_checkpoints_newest(self->checkpoints) > 0 && self->setup.gradient.data == NULL;
+    const int has_state = p2pi_checkpoints_newest(self->checkpoints) > 0 && !p2pi_has_own_loop(self);
     p2pi_numbers own;
     p2p_status st;
 
@@ -468,7 +468,7 @@ awaits_handshakes(const p2pi_machine *self)
 {
     const p2pi_facts *node = &self->node;
 
-    if (self->setup.gradient.data == NULL || node->plan->figures.diameter > 1 || node->now - self->clock.started > 1)
+    if (!p2pi_has_own_loop(self) || node->plan->figures.diameter > 1 || node->now - self->clock.started > 1)
         return 0;
     for (size_t i = 0; i < node->near.degree; i++)
         if (!p2pi_sessions_met(self->sessions, i))
