@@ -144,6 +144,26 @@ def test_the_first_gradient_of_a_restarted_node_is_at_the_current_model(method, 
     assert points[restarted][first] == pytest.approx(other[first], abs=4 if method == "choco" else 0)
 
 
+@pytest.mark.parametrize("aggregator", ["mean", "trimmed-mean:f=1"])
+def test_a_restarted_node_does_not_wait_for_a_node_that_left_before(aggregator):
+    """Node 3 leaves, and node 0 restarts. It joins within the 14 remaining rounds, and then finishes alone."""
+    simulation = simulate(4, "complete", "dqsgd", aggregator=aggregator, compute=1)
+
+    def work(swarm, rank):
+        node, rounds = p2popt.Node(swarm, np.zeros(4)), []
+        while node.next() and node.round < (25, 20, 20, 4)[rank]:
+            rounds.append(node.round)
+            if (node.round, rank) == (6, 0):
+                node.close()
+                simulation.sleep(2.5)
+                node, rounds = p2popt.Node(swarm, np.zeros(4)), []
+        node.close()
+        return rounds
+
+    rounds = simulation.run(work)[0]
+    assert rounds[0] < 16 and rounds[-1] == 24
+
+
 @pytest.mark.parametrize("delay", [0.4, 1, 1.5])
 def test_a_node_that_has_just_joined_knows_the_age_of_its_model(delay):
     """Two nodes restart. The second one has an old checkpoint, and may get its model from the first one."""

@@ -300,8 +300,10 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_notice *bye, uint32_t 
 int
 p2pi_members_all_left(const p2pi_members *self)
 {
+    const int took_part = p2pi_outbox_totals(self->outbox).sequence > 0;
+
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if (!p2pi_has_left(self->node, i))
+        if (!p2pi_has_left(self->node, i) && (self->node->sessions[i].number != 0 || !took_part))
             return 0;
     return 1;
 }

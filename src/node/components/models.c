@@ -366,6 +366,16 @@ take_kept(p2pi_models *self, size_t doubted)
                       "trusts no single node: give all nodes the same values");
 }
 
+/* With 2 f models, the node can take a median. A neighbour that has not connected after a second has probably ended. */
+static int
+is_expected(const p2pi_models *self, size_t i, size_t doubted)
+{
+    const int dispensable = self->first != P2PI_NOBODY && doubted > 0 && self->received >= 2 * doubted;
+
+    return is_needed(self, i) &&
+           !(dispensable && !self->node->sessions[i].greeted && self->node->now - self->since > 1);
+}
+
 static int
 must_wait(p2pi_models *self, size_t doubted)
 {
@@ -377,7 +387,7 @@ must_wait(p2pi_models *self, size_t doubted)
         (self->received > 2 * doubted || self->node->now - self->deferred_at > patience))
         return 0;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        missing += (size_t)is_needed(self, i);
+        missing += (size_t)is_expected(self, i, doubted);
     return self->first != P2PI_NOBODY ? missing > 0 : p2pi_quorum_waits(self->node, missing, &self->since);
 }
 

@@ -346,14 +346,16 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
  * The models of roots differ until all their edges are restored. Each end offers a round after the later one of the two
  * nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same round.
  * With other methods it begins in the round of its model, so that the next node that joins sees the age of this model.
+ * Without common rounds, every node does so. From round 0, its large steps would pull all nodes to its own optimum.
  */
 static void
-align_restore_rounds(p2pi_machine *self)
+choose_first_round(p2pi_machine *self)
 {
-    const uint32_t round = p2pi_models_round(self->models);
+    const uint32_t round = p2pi_models_round(self->models), last = (uint32_t)self->node.values->rounds - 1;
 
-    if (self->setup.gradient.data != NULL && self->meetings == NULL && round >= self->node.round &&
-        round < self->node.values->rounds - 1)
+    if (self->meetings != NULL)
+        self->node.round = MAX(self->node.round, MIN(round, last));
+    else if (p2pi_has_own_loop(self) && round >= self->node.round && round < last)
         self->node.round = round + (p2pi_engine_traits_of(self->engine)->repeats != 0);
 }
 
@@ -374,7 +376,7 @@ begin(p2pi_machine *self, int joining)
     if (st != P2P_OK || (round > 0 && (st = load_checkpoint(self, round, joining)) != P2P_OK))
         return st;
     if (joining) {
-        align_restore_rounds(self);
+        choose_first_round(self);
         p2pi_stop_start(&self->stop);
         p2pi_optimality_reset(self->optimality);
     }
@@ -462,7 +464,7 @@ leave_opening(p2pi_machine *self)
     return p2pi_sessions_complete(self->sessions) ? open_agreement(self) : P2P_OK;
 }
 
-/* Neighbours reconnect at different times. A program waits a second for all of them (see align_restore_rounds). */
+/* Neighbours reconnect at different times. A program waits a second for all of them (see choose_first_round). */
 static int
 awaits_handshakes(const p2pi_machine *self)
 {

@@ -12,17 +12,23 @@ static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 
 static void
-start(const char *const *keys)
+start_with_timeout(const char *timeout, const char *const *keys)
 {
     static const p2p_sim_links links = { .latency = 0.001 };
     p2p_node_config config;
 
     swarm = swarm_of(NODES, keys);
     ck_ok(p2p_swarm_set(swarm, "rounds", "1000000"));
-    ck_ok(p2p_swarm_set(swarm, "round-timeout", "0.2"));
+    ck_ok(p2p_swarm_set(swarm, "round-timeout", timeout));
     ck_ok(p2p_swarm_set(swarm, "search", "no"));
     config = config_of(swarm, &out);
     ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
+}
+
+static void
+start(const char *const *keys)
+{
+    start_with_timeout("0.2", keys);
 }
 
 static void
@@ -128,7 +134,40 @@ START_TEST(the_others_continue_and_take_the_node_back)
 }
 END_TEST
 
+/* The step size has decreased by a factor of 100 when node 3 restarts. */
+START_TEST(a_restart_in_pairwise_keeps_the_small_steps)
+{
+    start(KEYS("method=pairwise", "topology=ring"));
+    run_rounds(700);
+    p2pi_sim_run_kill(run, 3);
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    while (machine(3)->node.phase != P2PI_RUNNING && step())
+        continue;
+    run_rounds(20);
+    memcpy(out.x[3], p2pi_machine_solution(machine(3)).data, sizeof out.x[3]);
+    ck_assert_double_lt(distance_of(&out, 3, NODES, NULL), 0.03);
+}
+END_TEST
+
 /* ---- the protocol */
+
+/* Node 0 gets only two of the three models that it would like to have. */
+START_TEST(a_robust_node_joins_soon_without_failed_neighbours)
+{
+    double begun;
+
+    start_with_timeout("10", KEYS("method=dqsgd", "aggregator=trimmed-mean:f=1", "topology=complete"));
+    run_rounds(10);
+    p2pi_sim_run_kill(run, 4);
+    p2pi_sim_run_kill(run, 3);
+    p2pi_sim_run_kill(run, 0);
+    run_rounds(10);
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    for (begun = now(); machine(0)->node.phase != P2PI_RUNNING && step();)
+        continue;
+    ck_assert_double_lt(now() - begun, 2.5);
+}
+END_TEST
 
 /* A repeated hello resets the attempts at node 2 only. Node 1 then takes the notices of node 2 for outdated ones. */
 START_TEST(outdated_notices_keep_no_dropped_edge_alive)
@@ -222,6 +261,8 @@ recovery_suite(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);
     tcase_add_loop_test(tc, the_others_continue_and_take_the_node_back, 0, 2 * COUNT(methods));
+    tcase_add_test(tc, a_restart_in_pairwise_keeps_the_small_steps);
+    tcase_add_test(tc, a_robust_node_joins_soon_without_failed_neighbours);
     tcase_add_test(tc, outdated_notices_keep_no_dropped_edge_alive);
     tcase_add_test(tc, lost_link_state_is_repeated);
     tcase_add_test(tc, an_edge_that_works_corrects_its_link_state);

@@ -199,7 +199,7 @@ START_TEST(a_restarted_node_gets_model_data_and_options)
     until(0, 600);
     restart(3);
     ck_assert_uint_eq(p2pi_machine_kept(node(3), kept, sizeof kept), 0);
-    until(3, _i == PAIRWISE ? 200 : 900);
+    until(3, 900);
     ck_assert_double_eq_tol(first[3], 100, 1);
     ck_assert_uint_eq(p2pi_machine_kept(node(3), kept, 3), 6);
     ck_assert_str_eq(kept, "sta");
