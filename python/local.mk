@@ -19,6 +19,7 @@ python_torch_modules = \
 	%D%/p2popt/torch/__init__.py \
 	%D%/p2popt/torch/_overlap.py \
 	%D%/p2popt/torch/_replica.py \
+	%D%/p2popt/torch/_selection.py \
 	%D%/p2popt/torch/_untrained.py \
 	%D%/p2popt/torch/_vector.py \
 	%D%/p2popt/torch/ddp.py \

@@ -433,6 +433,71 @@ def test_complex_parameters_are_exchanged():
     assert run(node, exact_swarm()) == [[1 + 1j] * 3] * 2
 
 
+def descend(model, optimizer, slope):
+    for parameter in model:
+        parameter.grad = torch.full_like(parameter, slope) if parameter.requires_grad else None
+    optimizer.step()
+
+
+def many_tensors(swarm, dtype=torch.float32):
+    model = nn.ParameterList(torch.zeros(2, dtype=dtype) for _ in range(200))
+    optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
+    optimizer.connect()
+    return model, optimizer
+
+
+@pytest.mark.parametrize("change", ["data", "complex", "shared memory", "unfrozen", "added"])
+@pytest.mark.parametrize("index", range(4))
+def test_a_change_of_one_of_many_tensors_is_found_at_once(change, index):
+    def node(swarm):
+        model, optimizer = many_tensors(swarm, torch.complex64 if change == "complex" else torch.float32)
+        if change == "unfrozen":
+            model[index].requires_grad_(False)
+            for _ in range(4):
+                descend(model, optimizer, 0)
+            model[index].requires_grad_(True)
+        elif change == "added":
+            model[index] = nn.Parameter(torch.zeros(2))
+            optimizer.add_param_group({"params": model[index]})
+        elif change == "shared memory":
+            model[index].share_memory_()
+        else:
+            model[index].data = model[index].data.clone()
+        descend(model, optimizer, 2 * swarm.rank)
+        values = {value for parameter in model for value in parameter.tolist()}
+        optimizer.leave()
+        return values
+
+    assert run(node, exact_swarm()) == [{-1}] * 2
+
+
+def test_a_replaced_tensor_whose_old_memory_is_in_use_is_found_with_a_warning(caplog):
+    def node(swarm):
+        model, optimizer = many_tensors(swarm)
+        old = model[3].data
+        model[3].data = old.clone()
+        for _ in range(4):
+            descend(model, optimizer, 2 * swarm.rank)
+        optimizer.leave()
+        return set(flat(model)), caplog.text.count(".data was replaced")
+
+    assert run(node, exact_swarm()) == [({-4}, 1)] * 2
+
+
+def test_one_of_many_tensors_stays_constant_soon_after_it_is_frozen():
+    def node(swarm):
+        (model, optimizer), values = many_tensors(swarm), []
+        for step in range(8):
+            model[3].requires_grad_(step == 0)
+            descend(model, optimizer, 2 * swarm.rank)
+            values.append(model[3][0].item())
+        optimizer.leave()
+        return values
+
+    first, second = run(node, exact_swarm(method="diloco"))
+    assert first == second and first[0] != first[3] == first[7]
+
+
 @pytest.mark.parametrize("frozen", [False, True])
 def test_parameters_with_one_memory_stay_tied(frozen):
     class Tied(Plain):

@@ -13,6 +13,7 @@ from ..errors import NotSupported, RunEnded
 from ..node import Node
 from ..swarm import Swarm
 from ._overlap import Overlap, make_buckets
+from ._selection import Selection
 from ._untrained import Constants, Statistics, classify_buffers
 from ._vector import Vector
 
@@ -22,21 +23,6 @@ _SLOW_LINK = 1_250_000  # bytes a second
 _TIMEOUTS = ("round_timeout", "round_timeout_most", "connect_timeout")
 _HEAD = struct.Struct("<Q")  # begins the kept data: the rounds of earlier runs
 _logger = logging.getLogger("p2popt")
-
-
-def requires_grad(optimizer: torch.optim.Optimizer) -> list[bool]:
-    return [parameter.requires_grad for group in optimizer.param_groups for parameter in group["params"]]
-
-
-def _split_parameters(
-    optimizer: torch.optim.Optimizer, model: torch.nn.Module, mask: list[bool]
-) -> tuple[dict, list]:
-    """Return the trained parameters by name, and the other ones, in the order of the model."""
-    given = dict(zip((p for group in optimizer.param_groups for p in group["params"]), mask))
-    names = {p: name for name, p in model.named_parameters()}
-    names.update({p: f"optimizer.{i}" for i, p in enumerate(given) if p not in names})
-    trained = {name: p for p, name in names.items() if given.get(p) and p.numel() > 0}
-    return trained, [p for p, name in names.items() if name not in trained]
 
 
 def _return_free_memory() -> None:
@@ -70,8 +56,8 @@ class Replica:
         saved: dict,
         earlier: int | None,
     ) -> None:
-        self.mask: list[bool] = saved.get("mask") or requires_grad(optimizer)  # the trained parameters
-        trained, untrained = _split_parameters(optimizer, model, self.mask)
+        self._selection = Selection(optimizer, saved.get("mask"))
+        trained, untrained = self._selection.split(model)
         statistics, tables = classify_buffers(model) if buffers == "mean" else ([], [])
         self.steps = 0  # local steps in this round
         self.running = True
@@ -123,8 +109,8 @@ class Replica:
             gives = self.node.swarm.rank == 0 or robust
             self._statistics.average(self.node, contributes=gives and not joins)
 
-    def _advance(self) -> None:
-        separate = self._vector.separate()
+    def _advance(self, turn: slice = slice(None)) -> None:
+        separate = self._vector.separate(turn)
         for layer in separate:
             layer.store(layer.parameter.data)
         errors = self.overlap.settle() if self.overlap else ()
@@ -147,14 +133,18 @@ class Replica:
         if self.overlap:
             self.overlap.before_step()
 
-    def exchange(self) -> None:
-        """Send the change of the model since the last round, and get the next model."""
-        self.steps = 0
-        self._advance()
+    def exchange(self) -> bool:
+        """Send the change of the model since the last round, and get the next model.
+
+        Return True if the optimizer now trains other parameters. All nodes find this in the same round.
+        """
+        turn, self.steps = self._vector.turn(self.round, self.steps or 1), 0
+        self._advance(turn)
         if self.running:
             self._statistics.average(self.node)
         if self.running and self._constants.are_sent and time.monotonic() >= self._next_refresh:
             self._refresh_constants()
+        return self.running and self._selection.has_changed(turn)
 
     def _refresh_constants(self) -> None:
         """A node that joins needs the present values, as of a codebook. This takes at most 1 % of the time."""
@@ -193,7 +183,7 @@ class Replica:
     def state(self) -> dict[str, Any]:
         """Return only tensors and numbers, which torch.load accepts with weights_only=True."""
         local = [layer.parameter.detach().clone() for layer in self._vector.layers] if self.steps > 0 else []
-        state = {"round": self.round, "mask": self.mask, "steps": self.steps, "local": local}
+        state = {"round": self.round, "mask": self._selection.mask, "steps": self.steps, "local": local}
         if self.node.round == 0:  # the method has no state yet
             start = self.node._point()
             return {**state, "start": torch.tensor(start)} if local and start is not None else {}

@@ -11,7 +11,8 @@ import torch
 from ..errors import InvalidArgument, NotSupported, Refused
 from ..node import Report
 from ..swarm import Swarm
-from ._replica import Replica, requires_grad
+from ._replica import Replica
+from ._selection import parameters_of
 
 
 def _before_forward(model: torch.nn.Module, method: Callable[[], None]) -> list[Any]:
@@ -110,7 +111,7 @@ class Optimizer(torch.optim.Optimizer):
         """Other trained parameters need a new run. Its first round combines the values that the nodes had."""
         old.node.mean(0)
         old.disconnect()
-        own = [(p, p.detach().clone()) for group in self.param_groups for p in group["params"] if p.requires_grad]
+        own = [(p, p.detach().clone()) for p in parameters_of(self.optimizer) if p.requires_grad]
         replica = self._open_after(old)
         for parameter, value in own:
             parameter.data.copy_(value)
@@ -131,10 +132,9 @@ class Optimizer(torch.optim.Optimizer):
             return None
         if self.grad_scale is not None:
             inverse = 1 / float(self.grad_scale)
-            for group in self.param_groups:
-                for parameter in group["params"]:
-                    if parameter.grad is not None:
-                        parameter.grad.mul_(inverse)
+            for parameter in parameters_of(self.optimizer):
+                if parameter.grad is not None:
+                    parameter.grad.mul_(inverse)
         return self.optimizer.step()
 
     def zero_grad(self, *arguments: Any, **keywords: Any) -> None:
@@ -157,10 +157,8 @@ class Optimizer(torch.optim.Optimizer):
         else:
             result = self.optimizer.step() if closure is None else self.optimizer.step(closure)
         replica.steps += 1
-        if replica.steps >= self._every:
-            replica.exchange()
-            if replica.running and requires_grad(self.optimizer) != replica.mask:
-                replica = self._reopen(replica)
+        if replica.steps >= self._every and replica.exchange():
+            replica = self._reopen(replica)
         if replica.overlap:
             replica.overlap.armed = replica.running and replica.steps + 1 == self._every
         return result

@@ -1,0 +1,39 @@
+"""The choice of the parameters that an optimizer trains."""
+
+import operator
+
+import torch
+
+_requires_grad = operator.attrgetter("requires_grad")
+
+
+def parameters_of(optimizer: torch.optim.Optimizer) -> list[torch.Tensor]:
+    return [parameter for group in optimizer.param_groups for parameter in group["params"]]
+
+
+class Selection:
+    """The parameters of an optimizer at the start of a run. `mask` is True for the trained ones."""
+
+    def __init__(self, optimizer: torch.optim.Optimizer, mask: list[bool] | None) -> None:
+        self._optimizer, self._parameters = optimizer, parameters_of(optimizer)
+        self.mask: list[bool] = mask or list(map(_requires_grad, self._parameters))
+        self._trained = [p for p, trained in zip(self._parameters, self.mask) if trained]
+        self._frozen = [p for p, trained in zip(self._parameters, self.mask) if not trained]
+
+    def split(self, model: torch.nn.Module) -> tuple[dict[str, torch.Tensor], list[torch.Tensor]]:
+        """Return the trained parameters by name, and the other ones, in the order of the model."""
+        names = {p: name for name, p in model.named_parameters()}
+        names.update({p: f"optimizer.{i}" for i, p in enumerate(self._parameters) if p not in names})
+        chosen = set(self._trained)
+        trained = {name: p for p, name in names.items() if p in chosen and p.numel() > 0}
+        return trained, [p for p, name in names.items() if name not in trained]
+
+    def has_changed(self, turn: slice) -> bool:
+        """Find an added or unfrozen parameter at once, because it would differ between the nodes.
+
+        A parameter that has become frozen is still exchanged, so it can wait for its turn.
+        """
+        count = sum([len(group["params"]) for group in self._optimizer.param_groups])
+        if count != len(self.mask) or any(map(_requires_grad, self._frozen)):
+            return True
+        return not all(map(_requires_grad, self._trained[turn]))
