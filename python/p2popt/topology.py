@@ -54,9 +54,19 @@ class Topology:
         """
         if weight is not None and (mixing != "auto" or graph.is_directed()):
             raise InvalidArgument(f"weight={weight!r}: expected an undirected graph, and no mixing rule")
-        self = cls.__new__(cls)
-        self.handle, self.names = _convert(graph, weight), list(graph)
-        self._make = functools.partial(cls.from_networkx, graph.copy(), mixing=mixing, weight=weight)
+        return cls._from_edges(list(graph), *_edges_of(graph, weight), graph.is_directed(), mixing)
+
+    @classmethod
+    def _from_edges(
+        cls, names: list, ends: list[int], weights: list | None, directed: bool, mixing: str
+    ) -> "Topology":
+        self, sizes = cls.__new__(cls), (len(names), len(ends) // 2)
+        if directed:
+            self.handle = new("p2p_topology", lib.p2p_topology_from_arcs, *sizes, ends)
+        else:
+            self.handle = new("p2p_topology", lib.p2p_topology_from_edges, *sizes, ends, weights or ffi.NULL)
+        self.names = names
+        self._make = functools.partial(cls._from_edges, names, ends, weights, directed, mixing)
         if mixing != "auto":
             self.handle = cls(self.spec, mixing=mixing).handle
             del self._file
@@ -139,14 +149,11 @@ class Topology:
         return file
 
 
-def _convert(graph: "networkx.Graph", weight: str | None) -> Any:
+def _edges_of(graph: "networkx.Graph", weight: str | None) -> tuple[list[int], list | None]:
+    """Return the ranks of both ends of each edge, and the weights."""
     rank = {name: i for i, name in enumerate(graph)}
     edges = {(u, v): attributes.get(weight) for u, v, attributes in graph.edges(data=True) if u != v}
-    ends = [rank[name] for edge in edges for name in edge]
-    if graph.is_directed():
-        return new("p2p_topology", lib.p2p_topology_from_arcs, len(rank), len(edges), ends)
     for edge, value in edges.items():
         if weight is not None and value is None:
             raise InvalidArgument(f"edge {edge} has no attribute {weight!r}")
-    weights = ffi.NULL if weight is None else list(edges.values())
-    return new("p2p_topology", lib.p2p_topology_from_edges, len(rank), len(edges), ends, weights)
+    return [rank[name] for edge in edges for name in edge], None if weight is None else list(edges.values())

@@ -52,7 +52,7 @@ def test_wrong_graphs_are_refused(graph, weight):
 
 
 def test_a_topology_can_be_pickled():
-    graph = nx.Graph([("a", "b", {"w": 0.25}), ("b", "c", {"w": 0.5})])
+    graph = nx.Graph([("a", "b", {"w": 0.25}), ("b", "c", {"w": 0.5})], unused=lambda: "cannot be pickled")
     for topology in Topology("random-regular", 10, seed=3), Topology.from_networkx(graph, weight="w"):
         copy = pickle.loads(pickle.dumps(topology))
         assert np.array_equal(copy.W, topology.W) and copy.names == topology.names
