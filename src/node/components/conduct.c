@@ -130,7 +130,7 @@ p2pi_conduct_pardon(p2pi_conduct *self, size_t i)
 /* ---- packets */
 
 static p2p_status
-read_header(const p2pi_facts *node, uint32_t sender, const p2pi_packet *packet, p2pi_header *h)
+read_header(uint32_t sender, const p2pi_packet *packet, p2pi_header *h)
 {
     const int is_short = p2pi_header_is_short(packet->bytes, packet->len);
 
@@ -138,10 +138,14 @@ read_header(const p2pi_facts *node, uint32_t sender, const p2pi_packet *packet, 
         return P2P_EPROTO;
     if (sender != P2PI_SENDER_UNKNOWN && h->sender != sender)
         return p2p_fail(P2P_EPROTO, "it claims to be node %u", h->sender);
-    if (!is_short && h->fingerprint != node->fingerprint && h->kind != P2PI_HELLO && h->kind != P2PI_REFUSE &&
-        h->kind != P2PI_ENQUIRY)
-        return p2p_fail(P2P_EPROTO, "%s with the fingerprint of another swarm", p2pi_kind_name(h->kind));
     return P2P_OK;
+}
+
+static int
+is_foreign(const p2pi_facts *node, const p2pi_packet *packet, const p2pi_header *h)
+{
+    return !p2pi_header_is_short(packet->bytes, packet->len) && h->fingerprint != node->fingerprint &&
+           h->kind != P2PI_REFUSE;
 }
 
 /* Without authentication, an invalid packet counts against the neighbour that used its connection last. */
@@ -199,7 +203,7 @@ p2pi_conduct_open(p2pi_conduct *self, uint32_t sender, p2pi_packet *packet, p2pi
 
     out->packet = packet;
     self->total.bytes += packet->len;
-    if (read_header(self->node, sender, packet, &out->header) != P2P_OK)
+    if (read_header(sender, packet, &out->header) != P2P_OK)
         return blame(self, sender, &out->from);
     out->payload = packet->bytes + packet->len - h->payload;
     out->from = p2pi_neighbour_of(self->node, h->sender);
@@ -210,5 +214,11 @@ p2pi_conduct_open(p2pi_conduct *self, uint32_t sender, p2pi_packet *packet, p2pi
         return blame(self, h->sender, &out->from);
     }
     self->of[out->from].intake.bytes += packet->len;
-    return admit(self, out->from, h->kind);
+    if (!is_foreign(self->node, packet, h))
+        return admit(self, out->from, h->kind);
+    /* Before its hello, a neighbour may still end an earlier run with other settings. */
+    if (!self->node->sessions[out->from].greeted)
+        return P2PI_UNNEEDED;
+    p2p_fail(P2P_EPROTO, "%s with the fingerprint of another swarm", p2pi_kind_name(h->kind));
+    return blame(self, sender, &out->from);
 }
