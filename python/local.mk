@@ -17,6 +17,7 @@ python_modules = \
 	%D%/p2popt/topology.py
 python_torch_modules = \
 	%D%/p2popt/torch/__init__.py \
+	%D%/p2popt/torch/_connection.py \
 	%D%/p2popt/torch/_overlap.py \
 	%D%/p2popt/torch/_replica.py \
 	%D%/p2popt/torch/_selection.py \

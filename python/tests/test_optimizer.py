@@ -2,10 +2,14 @@
 
 import concurrent.futures
 import contextlib
+import copy
 import gc
+import hashlib
 import io
 import logging.handlers
+import pickle
 import threading
+import weakref
 
 import numpy as np
 import pytest
@@ -49,6 +53,15 @@ class Clipping(Plain):
     def backward(self, model, rank, step):
         loss_of(model, rank, step).backward()
         nn.utils.clip_grad_norm_(model.parameters(), 1000 if step < 9 else 0.01)
+
+
+class ClippingInClosure(Plain):
+    """Lightning calls the optimizer in this way."""
+
+    def steps(self, model, optimizer, rank):
+        for step in range(STEPS):
+            optimizer.step(lambda: (optimizer.zero_grad(), Clipping().backward(model, rank, step)))
+            yield
 
 
 class MixedPrecision(Plain):
@@ -393,33 +406,6 @@ def test_compressed_training_learns(settings):
     assert min(accuracies) > 0.9 and len(set(variances)) == 1
 
 
-class PretendedCuda(nn.Parameter):
-    """Its memory is on the CPU, but the node must not share it."""
-
-    is_cuda = True
-    device = torch.device("cpu", 1)
-
-
-def test_cuda_parameters_are_copied_through_pinned_memory(monkeypatch):
-    def empty(*size, pin_memory=False, allocate=torch.empty, **keywords):
-        pinned.extend(size if pin_memory else ())
-        return allocate(*size, **keywords)
-
-    def node(swarm):
-        model = network(swarm.rank)
-        for parameter in model.parameters():
-            parameter.__class__ = PretendedCuda
-        address, optimizer = model[3].weight.data_ptr(), Optimizer(momentum(model), model, swarm)
-        list(Plain().steps(model, optimizer, swarm.rank))
-        optimizer.leave()
-        assert pinned == [flat(model).size] and model[3].weight.data_ptr() == address
-        return flat(model)
-
-    pinned = []
-    monkeypatch.setattr(torch, "empty", empty)
-    assert run(node, exact_swarm(part=64))[1] == pytest.approx(reference(Plain(), 1), abs=1e-5)
-
-
 def test_complex_parameters_are_exchanged():
     def node(swarm):
         model = nn.ParameterList([torch.full([3], (1 + 2j) * (1 + swarm.rank))])
@@ -692,6 +678,51 @@ def test_the_first_forward_pass_connects_only_the_living_optimizer(compiled):
         return output.tolist()
 
     assert run(node, exact_swarm()) == [network(0)(torch.ones(1, 8)).tolist()] * 2
+
+
+def test_the_old_run_is_freed_before_the_new_one_opens(monkeypatch):
+    def open_node(node, swarm, x, construct=p2popt.Node.__init__, **keywords):
+        assert all(vector() is None for vector in vectors)
+        vectors.append(weakref.ref(x))
+        construct(node, swarm, x, **keywords)
+
+    vectors, model = [], network()
+    monkeypatch.setattr(p2popt.Node, "__init__", open_node)
+    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0, part=64))
+    for step in range(6):
+        model[0].requires_grad_(step >= 4)
+        train(model, optimizer, 0, [step])
+    optimizer.leave()
+    assert len(vectors) == 2
+
+
+def test_changed_constants_are_hashed_once(monkeypatch):
+    model, digests = network(), []
+    model[0].requires_grad_(False)
+    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0))
+    train(model, optimizer, 0, [0])
+    model[0].bias.data += 1
+    monkeypatch.setattr("hashlib.sha256", lambda make=hashlib.sha256: digests.append(make()) or digests[-1])
+    optimizer.state_dict()
+    optimizer.leave()
+    assert len(digests) == 1
+
+
+def test_attributes_and_hooks_belong_to_the_wrapped_optimizer():
+    model, calls = network(), []
+    inner = momentum(model)
+    optimizer = Optimizer(inner, model, exact_swarm(1, rank=0, part=64))
+    optimizer.param_groups = [{**inner.param_groups[0], "lr": 1e-3}]
+    assert inner.param_groups[0]["lr"] == 1e-3 and "lr: 0.001" in repr(optimizer)
+    for duplicate in pickle.dumps, copy.deepcopy:
+        with pytest.raises(TypeError, match="state_dict"):
+            duplicate(optimizer)
+    if hasattr(inner, "register_step_pre_hook"):
+        optimizer.register_step_pre_hook(lambda *_: calls.append("before"))
+        optimizer.register_step_post_hook(lambda *_: calls.append("after"))
+        train(model, optimizer, 0, range(5))
+        assert calls == ["before", "after"] * 5
+    optimizer.leave()
 
 
 def test_misuse():

@@ -141,3 +141,29 @@ def test_nodes_with_different_formats_do_not_connect():
 
     with pytest.raises(p2popt.Error, match="dtype differs"):
         p2popt.simulate(2, method="sgd").run(node)
+
+
+@pytest.mark.parametrize("latency", [0, 0.01])
+@pytest.mark.parametrize(
+    "topology, method", [("complete", "sgd"), ("star", "sgd"), ("ring", "sgd"), ("ring", "choco")]
+)
+def test_parameters_are_unfrozen(topology, method, latency):
+    torch = pytest.importorskip("torch")
+    from p2popt.torch import Optimizer
+
+    def work(swarm, rank):
+        model = torch.nn.ParameterList(torch.zeros(2) for _ in range(2))
+        model[0].requires_grad_(False)
+        optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
+        for step in range(6):
+            simulation.sleep(rank)
+            optimizer.zero_grad()
+            model[0].requires_grad_(step >= 3)
+            (rank * sum(model).sum()).backward()
+            optimizer.step()
+        optimizer.leave()
+        return optimizer.round, model[0][0].item(), model[1][0].item()
+
+    simulation = p2popt.simulate(5, topology=topology, method=method, compressor="identity", latency=latency)
+    assert_allclose(np.mean(simulation.run(work), 0), [6, -6, -12], rtol=1e-6)
+    assert simulation.seconds < 30

@@ -197,7 +197,7 @@ def test_a_restarted_optimizer_connects_with_the_current_model(restarted):
         (model, optimizer), models = replica(swarm), {}
         while optimizer.round < 12:
             if (optimizer.round, rank) == (3, restarted):
-                optimizer._replica.node.close()
+                optimizer._connection.replica.node.close()
                 (model, optimizer), models = replica(swarm, 7), {}
                 optimizer.connect()
             models[optimizer.round] = flat(model)

@@ -133,6 +133,16 @@ class Replica:
         if self.overlap:
             self.overlap.before_step()
 
+    def after_step(self, every: int) -> bool:
+        """Count a step, and end the round after `every` steps. The result is that of `exchange`."""
+        self.steps += 1
+        return self.steps >= every and self.exchange()
+
+    def arm(self, every: int) -> None:
+        """Let the next backward pass send layers, if its step ends a round."""
+        if self.overlap:
+            self.overlap.armed = self.running and self.steps + 1 == every
+
     def exchange(self) -> bool:
         """Send the change of the model since the last round, and get the next model.
 
@@ -149,7 +159,7 @@ class Replica:
     def _refresh_constants(self) -> None:
         """A node that joins needs the present values, as of a codebook. This takes at most 1 % of the time."""
         begun = time.monotonic()
-        if self._constants.have_changed():
+        if self._constants.refresh():
             self.node.kept = _HEAD.pack(self._earlier) + self._constants.pack()
         self._next_refresh = begun + 100 * (time.monotonic() - begun)
 

@@ -17,7 +17,7 @@ class Constants:
 
     def __init__(self, frozen: list[torch.Tensor], model: torch.nn.Module, tables: list[str], limit: int) -> None:
         self._frozen, self._model, self._tables, self._limit = frozen, model, tables, limit
-        self._digest = b""
+        self._digest = self._present_digest()
         self.are_sent = False  # the last result of `pack` has values
 
     def _tensors(self) -> list[torch.Tensor]:
@@ -34,12 +34,13 @@ class Constants:
             digest.update(bytes_of(tensor).data)
         return digest.digest()
 
-    def have_changed(self) -> bool:
-        """Compare with the last result of `pack`."""
-        return self._present_digest() != self._digest
+    def refresh(self) -> bool:
+        """Return True if a value has changed. All are read, because torch does not count writes through `.data`."""
+        earlier, self._digest = self._digest, self._present_digest()
+        return self._digest != earlier
 
     def pack(self) -> bytes:
-        self._digest = self._present_digest()
+        """Call it directly after the constructor or `refresh`."""
         self.are_sent = 0 < sum(self._sizes()) <= self._limit - _DIGEST
         return b"".join([self._digest, *(bytes_of(t).data for t in self._tensors() if self.are_sent)])
 

@@ -1,38 +1,33 @@
 """The optimizer that trains one model together with other nodes."""
 
-import contextlib
+import functools
 import sys
-import time
-import weakref
 from typing import Any, Callable, Literal
 
 import torch
 
-from ..errors import InvalidArgument, NotSupported, Refused
+from ..errors import InvalidArgument, NotSupported
 from ..node import Report
 from ..swarm import Swarm
-from ._replica import Replica
+from ._connection import Connection
 from ._selection import parameters_of
 
+_SCALER = "torch.amp.grad_scaler"  # a module of torch 2.3 and later
 
-def _before_forward(model: torch.nn.Module, method: Callable[[], None]) -> list[Any]:
-    """Call a method before any module runs, as long as its object exists. Return the handles of the hooks."""
-    reference = weakref.WeakMethod(method)
 
-    def call(*_inputs: Any) -> None:
-        if alive := reference():
-            alive()
-
-    hook = torch.compiler.disable(call) if hasattr(torch, "compiler") else call
-    modules = [module for module in model.modules() if not isinstance(module, torch.jit.ScriptModule)]
-    return [module.register_forward_pre_hook(hook) for module in modules]
+def _forwarded(name: str) -> property:
+    """Return an attribute of the wrapped optimizer."""
+    return property(
+        lambda self: getattr(self._connection.optimizer, name),
+        lambda self, value: setattr(self._connection.optimizer, name, value),
+    )
 
 
 class Optimizer(torch.optim.Optimizer):
     """Wraps a torch optimizer. After its steps, the nodes combine their updates by the method of the swarm.
 
     The node connects at the first forward pass, so `load_state_dict` can come before. All nodes then take one model.
-    A node that joins later gets the current model. `param_groups` and `state` are those of the wrapped optimizer.
+    A node that joins later gets the current model. `param_groups`, `state` and hooks belong to the wrapped optimizer.
 
     Args:
         optimizer: any torch optimizer. Its parameters that require gradients are exchanged.
@@ -48,9 +43,8 @@ class Optimizer(torch.optim.Optimizer):
         InvalidArgument: an argument is outside its range, or the model has lazy parameters.
     """
 
-    # A loss scaler then calls `step` also after an overflow, and sets `found_inf` and `grad_scale` during the call.
-    _step_supports_amp_scaling = hasattr(torch.amp, "GradScaler")
-    found_inf: torch.Tensor | None = None
+    param_groups, state, defaults = map(_forwarded, ("param_groups", "state", "defaults"))
+    found_inf: torch.Tensor | None = None  # A loss scaler sets it and `grad_scale` during `step`.
 
     def __init__(
         self,
@@ -71,17 +65,20 @@ class Optimizer(torch.optim.Optimizer):
         if any(map(torch.nn.parameter.is_lazy, model.parameters())):
             raise InvalidArgument("the model has lazy parameters: run one forward pass before you wrap the optimizer")
         # The constructor of the base class is not called, because it would make parameter groups of its own.
-        self.optimizer = optimizer
-        self._model, self._swarm = model, swarm.replace(rank=swarm.rank)
-        self._every, self._buffers, self._overlap = every, buffers, overlap
-        self._replica: Replica | None = None
-        self._saved: dict[str, Any] = {}
-        self._triggers = _before_forward(model, self.connect)
+        # The wrappers of Lightning inherit from this class and forward only reads. No method may set an attribute.
+        self.optimizer, self._every = optimizer, every
+        self._connection = Connection(optimizer, model, swarm.replace(rank=swarm.rank), buffers, overlap)
 
     def __getattr__(self, name: str) -> Any:
-        if name in ("param_groups", "state", "defaults") or name.startswith("_optimizer_"):
+        if name == "_step_supports_amp_scaling":
+            # With this flag, a loss scaler calls `step` also after an overflow. Lightning would refuse to clip.
+            return hasattr(torch.amp, "GradScaler") and sys._getframe(1).f_globals.get("__name__") == _SCALER
+        if name.startswith("_optimizer_"):
             return getattr(self.optimizer, name)
         raise AttributeError(f"p2popt.torch.Optimizer has no attribute {name!r}")
+
+    def __getstate__(self) -> Any:
+        raise TypeError("p2popt.torch.Optimizer cannot be pickled or copied: save its state_dict()")
 
     def connect(self) -> None:
         """Wait for the swarm now, and take its model. Later calls have no effect.
@@ -92,39 +89,7 @@ class Optimizer(torch.optim.Optimizer):
             InvalidArgument, NotSupported: the settings are invalid.
             OSError: the endpoint is in use.
         """
-        self._connected()
-
-    def _connected(self) -> Replica:
-        return self._replica or self._open(None)
-
-    def _open(self, earlier: int | None) -> Replica:
-        with torch.inference_mode(False):
-            self._replica = Replica(self.optimizer, self._model, self._swarm, self._buffers, self._saved, earlier)
-            if self._overlap:
-                self._replica.watch_backward(self.optimizer)
-        self._saved = {}
-        for trigger in self._triggers:
-            trigger.remove()
-        return self._replica
-
-    def _reopen(self, old: Replica) -> Replica:
-        """Other trained parameters need a new run. Its first round combines the values that the nodes had."""
-        old.node.mean(0)
-        old.disconnect()
-        own = [(p, p.detach().clone()) for p in parameters_of(self.optimizer) if p.requires_grad]
-        replica = self._open_after(old)
-        for parameter, value in own:
-            parameter.data.copy_(value)
-        replica.exchange()
-        return replica
-
-    def _open_after(self, old: Replica) -> Replica:
-        """A neighbour refuses the new run until it has ended its old one. The last round gets its number again."""
-        deadline = time.monotonic() + float(self._swarm["round-timeout"])
-        while time.monotonic() < deadline:
-            with contextlib.suppress(Refused):
-                return self._open(old.round - 1)
-        return self._open(old.round - 1)
+        self._connection.open()
 
     def _scaled_step(self) -> Any:
         """A step with an overflow changes nothing, but it counts, so that the nodes stay in the same iteration."""
@@ -139,7 +104,7 @@ class Optimizer(torch.optim.Optimizer):
 
     def zero_grad(self, *arguments: Any, **keywords: Any) -> None:
         """Reset the gradients, as the wrapped optimizer does."""
-        self._connected()
+        self._connection.open()
         self.optimizer.zero_grad(*arguments, **keywords)
 
     def step(self, closure: Callable[[], Any] | None = None) -> Any:
@@ -150,18 +115,23 @@ class Optimizer(torch.optim.Optimizer):
             Timeout: all neighbours have failed, and none has returned within connect-timeout.
             RunEnded: the node has left, or the swarm has done its rounds or was stopped.
         """
-        replica = self._connected()
-        replica.before_step()
+        self._connection.open().before_step()
         if self.found_inf is not None:
             result = self._scaled_step()
+        elif closure is None:
+            result = self.optimizer.step()
         else:
-            result = self.optimizer.step() if closure is None else self.optimizer.step(closure)
-        replica.steps += 1
-        if replica.steps >= self._every and replica.exchange():
-            replica = self._reopen(replica)
-        if replica.overlap:
-            replica.overlap.armed = replica.running and replica.steps + 1 == self._every
+            result = self.optimizer.step(functools.partial(self._evaluate, closure))
+        if self._connection.open().after_step(self._every):
+            self._connection.reopen()
+        self._connection.open().arm(self._every)
         return result
+
+    def _evaluate(self, closure: Callable[[], Any]) -> Any:
+        """A closure computes the gradients within the step, and may clip them."""
+        loss = closure()
+        self._connection.open().before_step()
+        return loss
 
     def add_param_group(self, param_group: dict[str, Any]) -> None:
         """Add parameters. All nodes must add, freeze or unfreeze parameters in the same round."""
@@ -172,26 +142,28 @@ class Optimizer(torch.optim.Optimizer):
 
         Each node has its own state. If all nodes save after the same step, they resume without any loss.
         """
-        return {**self.optimizer.state_dict(), "p2popt": self._replica.state() if self._replica else self._saved}
+        connection = self._connection
+        own = connection.replica.state() if connection.replica else connection.saved
+        return {**connection.optimizer.state_dict(), "p2popt": own}
 
     def load_state_dict(self, state_dict: dict[str, Any]) -> None:
         """Load a result of `state_dict`, or of a plain optimizer. Raises NotSupported after the node has connected."""
         state = dict(state_dict)
         saved = state.pop("p2popt", {})
-        if saved and self._replica:
+        if saved and self._connection.replica:
             raise NotSupported("the node has connected already: load its state before the first forward pass")
         self.optimizer.load_state_dict(state)
-        self._saved = saved
+        self._connection.saved = saved
 
     @property
     def round(self) -> int:
         """The number of complete rounds of the swarm. After a restart, it continues with that of the other nodes."""
-        return self._connected().round
+        return self._connection.open().round
 
     @property
     def report(self) -> Report:
         """Traffic, times and absent neighbours."""
-        return self._connected().node.report
+        return self._connection.open().node.report
 
     def mean(self, value: torch.Tensor | float) -> torch.Tensor:
         """Wait for the mean of a value over the nodes that ask for it in this round. Call it after `step`.
@@ -199,7 +171,7 @@ class Optimizer(torch.optim.Optimizer):
         Returns a float64 tensor of the same shape on the CPU. Errors are those of `Node.mean`.
         """
         values = torch.as_tensor(value, dtype=torch.float64, device="cpu").detach().numpy()
-        return torch.from_numpy(self._connected().node.mean(values))
+        return torch.from_numpy(self._connection.open().node.mean(values))
 
     def leave(self) -> None:
         """Send the last local steps, and leave the swarm. Nodes with more data continue.
@@ -207,9 +179,9 @@ class Optimizer(torch.optim.Optimizer):
         The centre of a star returns only after all other nodes have left. After Ctrl-C, the node leaves at once.
         Errors are those of `step`.
         """
-        if self._replica:
+        if replica := self._connection.replica:
             try:
                 if not isinstance(sys.exception(), KeyboardInterrupt):
-                    self._replica.finish()
+                    replica.finish()
             finally:
-                self._replica.disconnect()
+                replica.disconnect()

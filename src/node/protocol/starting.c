@@ -321,6 +321,7 @@ use_agreed_numbers(p2pi_machine *self)
 /*
  * An old model would set the neighbours back, or the whole swarm if this node is the root of a star. The method
  * therefore starts again from a newer model of the swarm, unless only the checkpoint has the model of this node.
+ * The checkpoint is loaded in each case, because it also has the kept data, the changed options and the traffic.
  */
 static p2p_status
 load_checkpoint(p2pi_machine *self, uint32_t round, int joining)

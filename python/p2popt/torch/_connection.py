@@ -1,0 +1,77 @@
+"""The consecutive runs of one optimizer."""
+
+import contextlib
+import time
+import weakref
+from typing import Any, Callable
+
+import torch
+
+from ..errors import Refused
+from ..swarm import Swarm
+from ._replica import Replica
+from ._selection import parameters_of
+
+
+def _before_forward(model: torch.nn.Module, method: Callable[[], Any]) -> list[Any]:
+    """Call a method before any module runs, as long as its object exists. Return the handles of the hooks."""
+    reference = weakref.WeakMethod(method)
+
+    def call(*_inputs: Any) -> None:
+        if alive := reference():
+            alive()
+
+    hook = torch.compiler.disable(call) if hasattr(torch, "compiler") else call
+    modules = [module for module in model.modules() if not isinstance(module, torch.jit.ScriptModule)]
+    return [module.register_forward_pre_hook(hook) for module in modules]
+
+
+class Connection:
+    """Opens a run at the first forward pass, and a new one when the trained parameters change."""
+
+    def __init__(
+        self, optimizer: torch.optim.Optimizer, model: torch.nn.Module, swarm: Swarm, buffers: str, overlap: bool
+    ) -> None:
+        self.optimizer = optimizer
+        self.replica: Replica | None = None
+        self.saved: dict[str, Any] = {}  # the state from which the next run resumes
+        self._model, self._swarm, self._buffers, self._overlap = model, swarm, buffers, overlap
+        self._earlier: int | None = None  # rounds before the present run
+        self._triggers = _before_forward(model, self.open)
+
+    def open(self) -> Replica:
+        """Return the present run. Connect if there is none."""
+        if self.replica is None:
+            with torch.inference_mode(False):
+                self.replica = Replica(
+                    self.optimizer, self._model, self._swarm, self._buffers, self.saved, self._earlier
+                )
+                if self._overlap:
+                    self.replica.watch_backward(self.optimizer)
+            self.saved = {}
+            for trigger in self._triggers:
+                trigger.remove()
+        return self.replica
+
+    def reopen(self) -> None:
+        """The first round of the new run combines the values that the nodes had. It repeats the last round number."""
+        self._close()
+        own = [(p, p.detach().clone()) for p in parameters_of(self.optimizer) if p.requires_grad]
+        # A neighbour refuses the new run until it has ended its old one.
+        deadline = time.monotonic() + float(self._swarm["round-timeout"])
+        while self.replica is None and time.monotonic() < deadline:
+            with contextlib.suppress(Refused):
+                self.open()
+        replica = self.open()
+        while own:
+            parameter, value = own.pop()
+            parameter.data.copy_(value)
+        replica.exchange()
+
+    def _close(self) -> None:
+        """Free the vectors of the old run before the new one allocates its own."""
+        old = self.open()
+        old.node.mean(0)
+        old.disconnect()
+        old.node.close()
+        self.replica, self._earlier = None, old.round - 1
