@@ -368,7 +368,8 @@ P2P_API void p2p_node_leave(p2p_node *self);
 
 /**
  * Leave the swarm at once, without callback and checkpoint, and close the sockets. The solution, the health and the
- * state remain available. A node with an own loop continues alone if all its neighbours have left.
+ * state remain available. A node with an own loop continues alone if all its neighbours have left. A worker of a star
+ * instead waits for its root, as after a failure.
  *
  * @param seconds maximum time for messages that are still queued, from 0 to 86400.
  * @return P2P_OK, also after the end of the run; P2P_EINVAL.

@@ -282,7 +282,7 @@ class Node:
         lib.p2p_node_stop(self._node)
 
     def close(self) -> None:
-        """Leave the swarm at once, and free the node. The other nodes continue."""
+        """Leave the swarm at once, and free the node. The other nodes continue, but a star waits for its centre."""
         self._close()
 
     def __enter__(self) -> "Node":

@@ -73,6 +73,30 @@ def test_means_continue_when_workers_return_in_different_rounds(skips, late):
     assert simulation.run(work) == [1.5] * 4 and simulation.seconds < 30
 
 
+@pytest.mark.parametrize("norm", [nn.Identity, nn.BatchNorm1d])
+@pytest.mark.parametrize("restarts", [True, False])
+def test_workers_wait_for_a_centre_that_has_closed_its_node(restarts, norm):
+    simulation = simulate(3, "star", connect_timeout=50)
+
+    def work(swarm, rank):
+        model, optimizer = replica(swarm, norm=norm)
+        train(model, optimizer, rank, range(3))
+        if rank == 0:
+            optimizer._connection.replica.node.close()
+            simulation.sleep(20 if restarts else 100)
+            model, optimizer = replica(swarm, 7, norm)
+        while optimizer.round < 12:
+            train(model, optimizer, rank, [optimizer.round])
+        optimizer.leave()
+        return flat(model)
+
+    if restarts:
+        assert np.ptp(simulation.run(work), axis=0).max() == 0
+    else:
+        with pytest.raises(p2popt.Timeout, match="none has rejoined in 50 s"):
+            simulation.run(work)
+
+
 def test_a_mean_does_not_wait_for_distant_nodes_that_have_left():
     simulation = simulate(5, "ring", "choco")
 

@@ -313,12 +313,12 @@ p2pi_members_paused(const p2pi_members *self)
 }
 
 p2p_status
-p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int logs)
+p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int awaits_root, int logs)
 {
     const p2pi_facts *node = self->node;
     const double timeout = node->values->connect_timeout;
     char lost[P2PI_WHY_ALL] = "";
-    int hope = 0;
+    int hope = awaits_root && p2pi_members_all_left(self);
 
     if (node->now - self->paused_at <= timeout)
         return P2P_OK;

@@ -112,15 +112,20 @@ is_last_program(const p2pi_machine *self)
     return self->setup.gradient.data != NULL && !self->run.needs_root && p2pi_members_all_left(self->members);
 }
 
-/* A Byzantine node does not wait for other Byzantine nodes. A node that has sent no vector is about to join. */
+/*
+ * A Byzantine node does not wait for other Byzantine nodes. A node that has sent no vector is about to join. A program
+ * also leaves after an exception, so its workers wait for a restart.
+ */
 int
 p2pi_changes_alone(p2pi_machine *self)
 {
     const unsigned char *ignored = self->given.attack != NULL ? self->given.role->is_byzantine : NULL;
+    const int awaits_root = self->setup.gradient.data != NULL && self->run.needs_root;
 
     if (p2pi_members_live(self->members) > 0 || self->node.near.degree == 0 || is_last_program(self))
         return 0;
     p2pi_changes_release(self);
-    p2pi_ending_ok(self, p2pi_members_pause(self->members, ignored, p2pi_outbox_totals(self->outbox).sequence > 0));
+    p2pi_ending_ok(
+        self, p2pi_members_pause(self->members, ignored, awaits_root, p2pi_outbox_totals(self->outbox).sequence > 0));
     return 1;
 }
