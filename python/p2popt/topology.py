@@ -5,7 +5,7 @@ import os
 import tempfile
 import warnings
 import weakref
-from typing import TYPE_CHECKING, Any, Hashable, Iterator
+from typing import TYPE_CHECKING, Hashable, Iterator
 
 import numpy as np
 
@@ -111,7 +111,7 @@ class Topology:
         """The value for the swarm key `topology`. It may name a temporary file that lives as long as this object."""
         if self._has(lib.P2P_TOPOLOGY_VARIES):
             return text(lib.p2p_topology_spec(self.handle))
-        return f"file:{self._file.name}" + (",directed=yes" if self._has(lib.P2P_TOPOLOGY_DIRECTED) else "")
+        return f"file:{self._file}" + (",directed=yes" if self._has(lib.P2P_TOPOLOGY_DIRECTED) else "")
 
     def __len__(self) -> int:
         """Return the number of nodes."""
@@ -138,15 +138,20 @@ class Topology:
             yield from ((i, near.peers[k], weight) for k, weight in enumerate(weights) if weight)
 
     @functools.cached_property
-    def _file(self) -> Any:
-        file = tempfile.NamedTemporaryFile("w", prefix="p2popt-", suffix=".edges")
-        weakref.finalize(self, file.close)
-        if self._has(lib.P2P_TOPOLOGY_DIRECTED):
-            file.writelines(f"{j} {i}\n" for i, j, _ in self._weights(0) if i != j)
-        else:
-            check(lib.p2p_topology_write(self.handle, lib.P2P_TOPOLOGY_EDGES, os.fsencode(file.name)))
-        file.flush()
-        return file
+    def _file(self) -> str:
+        with tempfile.NamedTemporaryFile("w", prefix="p2popt-", suffix=".edges", delete=False) as file:
+            weakref.finalize(self, _remove, file.name, os.getpid())
+            if self._has(lib.P2P_TOPOLOGY_DIRECTED):
+                file.writelines(f"{j} {i}\n" for i, j, _ in self._weights(0) if i != j)
+            else:
+                check(lib.p2p_topology_write(self.handle, lib.P2P_TOPOLOGY_EDGES, os.fsencode(file.name)))
+        return file.name
+
+
+def _remove(path: str, process: int) -> None:
+    """A forked child must not remove the file of its parent."""
+    if os.getpid() == process:
+        os.unlink(path)
 
 
 def _edges_of(graph: "networkx.Graph", weight: str | None) -> tuple[list[int], list | None]:

@@ -1,10 +1,12 @@
 """Topologies from and to networkx."""
 
+import gc
 import pickle
 
 import numpy as np
 import pytest
 from numpy.testing import assert_allclose
+from processes import Process
 
 from p2popt import InvalidArgument, Topology
 
@@ -56,3 +58,11 @@ def test_a_topology_can_be_pickled():
     for topology in Topology("random-regular", 10, seed=3), Topology.from_networkx(graph, weight="w"):
         copy = pickle.loads(pickle.dumps(topology))
         assert np.array_equal(copy.W, topology.W) and copy.names == topology.names
+
+
+def test_a_forked_child_leaves_the_file_of_its_parent():
+    topologies = [Topology("path", 3)]
+    spec = topologies[0].spec
+    with Process(lambda: (topologies.clear(), gc.collect())) as child:
+        child.result()
+    assert len(Topology(spec)) == 3
