@@ -5,7 +5,7 @@ import os
 import tempfile
 import warnings
 import weakref
-from typing import TYPE_CHECKING, Any, Hashable, Iterator
+from typing import TYPE_CHECKING, Hashable, Iterator
 
 import numpy as np
 
@@ -54,9 +54,19 @@ class Topology:
         """
         if weight is not None and (mixing != "auto" or graph.is_directed()):
             raise InvalidArgument(f"weight={weight!r}: expected an undirected graph, and no mixing rule")
-        self = cls.__new__(cls)
-        self.handle, self.names = _convert(graph, weight), list(graph)
-        self._make = functools.partial(cls.from_networkx, graph.copy(), mixing=mixing, weight=weight)
+        return cls._from_edges(list(graph), *_edges_of(graph, weight), graph.is_directed(), mixing)
+
+    @classmethod
+    def _from_edges(
+        cls, names: list, ends: list[int], weights: list | None, directed: bool, mixing: str
+    ) -> "Topology":
+        self, sizes = cls.__new__(cls), (len(names), len(ends) // 2)
+        if directed:
+            self.handle = new("p2p_topology", lib.p2p_topology_from_arcs, *sizes, ends)
+        else:
+            self.handle = new("p2p_topology", lib.p2p_topology_from_edges, *sizes, ends, weights or ffi.NULL)
+        self.names = names
+        self._make = functools.partial(cls._from_edges, names, ends, weights, directed, mixing)
         if mixing != "auto":
             self.handle = cls(self.spec, mixing=mixing).handle
             del self._file
@@ -101,7 +111,7 @@ class Topology:
         """The value for the swarm key `topology`. It may name a temporary file that lives as long as this object."""
         if self._has(lib.P2P_TOPOLOGY_VARIES):
             return text(lib.p2p_topology_spec(self.handle))
-        return f"file:{self._file.name}" + (",directed=yes" if self._has(lib.P2P_TOPOLOGY_DIRECTED) else "")
+        return f"file:{self._file}" + (",directed=yes" if self._has(lib.P2P_TOPOLOGY_DIRECTED) else "")
 
     def __len__(self) -> int:
         """Return the number of nodes."""
@@ -128,25 +138,27 @@ class Topology:
             yield from ((i, near.peers[k], weight) for k, weight in enumerate(weights) if weight)
 
     @functools.cached_property
-    def _file(self) -> Any:
-        file = tempfile.NamedTemporaryFile("w", prefix="p2popt-", suffix=".edges")
-        weakref.finalize(self, file.close)
-        if self._has(lib.P2P_TOPOLOGY_DIRECTED):
-            file.writelines(f"{j} {i}\n" for i, j, _ in self._weights(0) if i != j)
-        else:
-            check(lib.p2p_topology_write(self.handle, lib.P2P_TOPOLOGY_EDGES, os.fsencode(file.name)))
-        file.flush()
-        return file
+    def _file(self) -> str:
+        with tempfile.NamedTemporaryFile("w", prefix="p2popt-", suffix=".edges", delete=False) as file:
+            weakref.finalize(self, _remove, file.name, os.getpid())
+            if self._has(lib.P2P_TOPOLOGY_DIRECTED):
+                file.writelines(f"{j} {i}\n" for i, j, _ in self._weights(0) if i != j)
+            else:
+                check(lib.p2p_topology_write(self.handle, lib.P2P_TOPOLOGY_EDGES, os.fsencode(file.name)))
+        return file.name
 
 
-def _convert(graph: "networkx.Graph", weight: str | None) -> Any:
+def _remove(path: str, process: int) -> None:
+    """A forked child must not remove the file of its parent."""
+    if os.getpid() == process:
+        os.unlink(path)
+
+
+def _edges_of(graph: "networkx.Graph", weight: str | None) -> tuple[list[int], list | None]:
+    """Return the ranks of both ends of each edge, and the weights."""
     rank = {name: i for i, name in enumerate(graph)}
     edges = {(u, v): attributes.get(weight) for u, v, attributes in graph.edges(data=True) if u != v}
-    ends = [rank[name] for edge in edges for name in edge]
-    if graph.is_directed():
-        return new("p2p_topology", lib.p2p_topology_from_arcs, len(rank), len(edges), ends)
     for edge, value in edges.items():
         if weight is not None and value is None:
             raise InvalidArgument(f"edge {edge} has no attribute {weight!r}")
-    weights = ffi.NULL if weight is None else list(edges.values())
-    return new("p2p_topology", lib.p2p_topology_from_edges, len(rank), len(edges), ends, weights)
+    return [rank[name] for edge in edges for name in edge], None if weight is None else list(edges.values())

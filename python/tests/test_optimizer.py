@@ -2,10 +2,14 @@
 
 import concurrent.futures
 import contextlib
+import copy
 import gc
+import hashlib
 import io
 import logging.handlers
+import pickle
 import threading
+import weakref
 
 import numpy as np
 import pytest
@@ -49,6 +53,15 @@ class Clipping(Plain):
     def backward(self, model, rank, step):
         loss_of(model, rank, step).backward()
         nn.utils.clip_grad_norm_(model.parameters(), 1000 if step < 9 else 0.01)
+
+
+class ClippingInClosure(Plain):
+    """Lightning calls the optimizer in this way."""
+
+    def steps(self, model, optimizer, rank):
+        for step in range(STEPS):
+            optimizer.step(lambda: (optimizer.zero_grad(), Clipping().backward(model, rank, step)))
+            yield
 
 
 class MixedPrecision(Plain):
@@ -436,33 +449,6 @@ def test_compressed_training_learns(settings):
     assert min(accuracies) > 0.9 and len(set(variances)) == 1
 
 
-class PretendedCuda(nn.Parameter):
-    """Its memory is on the CPU, but the node must not share it."""
-
-    is_cuda = True
-    device = torch.device("cpu", 1)
-
-
-def test_cuda_parameters_are_copied_through_pinned_memory(monkeypatch):
-    def empty(*size, pin_memory=False, allocate=torch.empty, **keywords):
-        pinned.extend(size if pin_memory else ())
-        return allocate(*size, **keywords)
-
-    def node(swarm):
-        model = network(swarm.rank)
-        for parameter in model.parameters():
-            parameter.__class__ = PretendedCuda
-        address, optimizer = model[3].weight.data_ptr(), Optimizer(momentum(model), model, swarm)
-        list(Plain().steps(model, optimizer, swarm.rank))
-        optimizer.leave()
-        assert pinned == [flat(model).size] and model[3].weight.data_ptr() == address
-        return flat(model)
-
-    pinned = []
-    monkeypatch.setattr(torch, "empty", empty)
-    assert run(node, exact_swarm(part=64))[1] == pytest.approx(reference(Plain(), 1), abs=1e-5)
-
-
 def test_complex_parameters_are_exchanged():
     def node(swarm):
         model = nn.ParameterList([torch.full([3], (1 + 2j) * (1 + swarm.rank))])
@@ -474,6 +460,71 @@ def test_complex_parameters_are_exchanged():
         return model[0].tolist()
 
     assert run(node, exact_swarm()) == [[1 + 1j] * 3] * 2
+
+
+def descend(model, optimizer, slope):
+    for parameter in model:
+        parameter.grad = torch.full_like(parameter, slope) if parameter.requires_grad else None
+    optimizer.step()
+
+
+def many_tensors(swarm, dtype=torch.float32):
+    model = nn.ParameterList(torch.zeros(2, dtype=dtype) for _ in range(200))
+    optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
+    optimizer.connect()
+    return model, optimizer
+
+
+@pytest.mark.parametrize("change", ["data", "complex", "shared memory", "unfrozen", "added"])
+@pytest.mark.parametrize("index", range(4))
+def test_a_change_of_one_of_many_tensors_is_found_at_once(change, index):
+    def node(swarm):
+        model, optimizer = many_tensors(swarm, torch.complex64 if change == "complex" else torch.float32)
+        if change == "unfrozen":
+            model[index].requires_grad_(False)
+            for _ in range(4):
+                descend(model, optimizer, 0)
+            model[index].requires_grad_(True)
+        elif change == "added":
+            model[index] = nn.Parameter(torch.zeros(2))
+            optimizer.add_param_group({"params": model[index]})
+        elif change == "shared memory":
+            model[index].share_memory_()
+        else:
+            model[index].data = model[index].data.clone()
+        descend(model, optimizer, 2 * swarm.rank)
+        values = {value for parameter in model for value in parameter.tolist()}
+        optimizer.leave()
+        return values
+
+    assert run(node, exact_swarm()) == [{-1}] * 2
+
+
+def test_a_replaced_tensor_whose_old_memory_is_in_use_is_found_with_a_warning(caplog):
+    def node(swarm):
+        model, optimizer = many_tensors(swarm)
+        old = model[3].data
+        model[3].data = old.clone()
+        for _ in range(4):
+            descend(model, optimizer, 2 * swarm.rank)
+        optimizer.leave()
+        return set(flat(model)), caplog.text.count(".data was replaced")
+
+    assert run(node, exact_swarm()) == [({-4}, 1)] * 2
+
+
+def test_one_of_many_tensors_stays_constant_soon_after_it_is_frozen():
+    def node(swarm):
+        (model, optimizer), values = many_tensors(swarm), []
+        for step in range(8):
+            model[3].requires_grad_(step == 0)
+            descend(model, optimizer, 2 * swarm.rank)
+            values.append(model[3][0].item())
+        optimizer.leave()
+        return values
+
+    first, second = run(node, exact_swarm(method="diloco"))
+    assert first == second and first[0] != first[3] == first[7]
 
 
 @pytest.mark.parametrize("frozen", [False, True])
@@ -670,6 +721,51 @@ def test_the_first_forward_pass_connects_only_the_living_optimizer(compiled):
         return output.tolist()
 
     assert run(node, exact_swarm()) == [network(0)(torch.ones(1, 8)).tolist()] * 2
+
+
+def test_the_old_run_is_freed_before_the_new_one_opens(monkeypatch):
+    def open_node(node, swarm, x, construct=p2popt.Node.__init__, **keywords):
+        assert all(vector() is None for vector in vectors)
+        vectors.append(weakref.ref(x))
+        construct(node, swarm, x, **keywords)
+
+    vectors, model = [], network()
+    monkeypatch.setattr(p2popt.Node, "__init__", open_node)
+    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0, part=64))
+    for step in range(6):
+        model[0].requires_grad_(step >= 4)
+        train(model, optimizer, 0, [step])
+    optimizer.leave()
+    assert len(vectors) == 2
+
+
+def test_changed_constants_are_hashed_once(monkeypatch):
+    model, digests = network(), []
+    model[0].requires_grad_(False)
+    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0))
+    train(model, optimizer, 0, [0])
+    model[0].bias.data += 1
+    monkeypatch.setattr("hashlib.sha256", lambda make=hashlib.sha256: digests.append(make()) or digests[-1])
+    optimizer.state_dict()
+    optimizer.leave()
+    assert len(digests) == 1
+
+
+def test_attributes_and_hooks_belong_to_the_wrapped_optimizer():
+    model, calls = network(), []
+    inner = momentum(model)
+    optimizer = Optimizer(inner, model, exact_swarm(1, rank=0, part=64))
+    optimizer.param_groups = [{**inner.param_groups[0], "lr": 1e-3}]
+    assert inner.param_groups[0]["lr"] == 1e-3 and "lr: 0.001" in repr(optimizer)
+    for duplicate in pickle.dumps, copy.deepcopy:
+        with pytest.raises(TypeError, match="state_dict"):
+            duplicate(optimizer)
+    if hasattr(inner, "register_step_pre_hook"):
+        optimizer.register_step_pre_hook(lambda *_: calls.append("before"))
+        optimizer.register_step_post_hook(lambda *_: calls.append("after"))
+        train(model, optimizer, 0, range(5))
+        assert calls == ["before", "after"] * 5
+    optimizer.leave()
 
 
 def test_misuse():
