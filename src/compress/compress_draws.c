@@ -39,11 +39,6 @@ p2pi_draw_dither_words(const p2p_env *env, unsigned comp, unsigned bits, size_t 
     p2pi_spread_dithers(word, n, bits);
 }
 
-/* An entry that a swap has moved. `place` counts from 1, and is 0 in a free slot. */
-struct p2pi_swap {
-    uint32_t place, entry;
-};
-
 p2p_status
 p2pi_subset_open(p2pi_subset *self, size_t dim, size_t most, p2pi_arena *arena)
 {

@@ -21,6 +21,11 @@ void p2pi_draw_dithers_at(const p2p_env *env, unsigned comp, unsigned bits, size
 /** The same n dithers as words: p2pi_spread_dithers. */
 void p2pi_draw_dither_words(const p2p_env *env, unsigned comp, unsigned bits, size_t at, size_t n, uint32_t *word);
 
+/** An entry that a swap has moved. `place` counts from 1, and is 0 in a free slot. */
+struct p2pi_swap {
+    uint32_t place, entry;
+};
+
 /** Scratch for drawing k of d without replacement. Both arrays are zero between draws. */
 typedef struct {
     size_t dim, slots;

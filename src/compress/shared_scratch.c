@@ -17,6 +17,7 @@ grow(p2pi_shared_scratch *self, size_t wanted)
     self->value = p2pi_arena_array(self->arena, entries, sizeof(double));
     self->index = p2pi_arena_array(self->arena, entries, sizeof *self->index);
     self->symbol = p2pi_arena_array(self->arena, entries, sizeof *self->symbol);
+    self->swaps = p2pi_arena_array(self->arena, entries, sizeof *self->swaps);
     self->entries = p2pi_arena_status(self->arena) == P2P_OK ? entries : 0;
     return p2pi_arena_status(self->arena);
 }
@@ -37,6 +38,8 @@ lend_to_pipeline(p2pi_shared_scratch *self, const p2pi_codec *c)
     p->value = self->value;
     p->index = self->index;
     p->symbol = self->symbol;
+    if (p->s != NULL && p->s->subset != NULL)
+        p->s->subset->swaps = self->swaps;
     return P2P_OK;
 }
 

@@ -2,6 +2,7 @@
 #ifndef P2PI_SHARED_SCRATCH_H
 #define P2PI_SHARED_SCRATCH_H
 
+#include "compress/compress_draws.h"
 #include "compress/compressor_table.h"
 
 /** Set all members to 0 first. The owner destroys `arena` after the compressors. */
@@ -10,6 +11,7 @@ typedef struct {
     size_t entries; /* of each array */
     void *clean, *value;
     uint32_t *index, *symbol;
+    struct p2pi_swap *swaps;
 } p2pi_shared_scratch;
 
 /** Let the long pipelines of a new codec use this memory. Their own pages are then never written. P2P_ENOMEM. */

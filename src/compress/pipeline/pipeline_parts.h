@@ -13,6 +13,7 @@
 
 #include "compress/coding/index_section.h"
 #include "compress/coding/value_section.h"
+#include "compress/compress_draws.h"
 #include "compress/kernels/survey.h"
 #include "compress/operand.h"
 
@@ -39,6 +40,7 @@ typedef struct {
     size_t states;
     p2pi_codec_state state[P2PI_STATES_MAX];
     p2p_compressor_constants constants; /* the pipeline adds P2P_SPARSE and P2P_SHARED */
+    p2pi_subset *subset;                /* its table may be replaced by a shared one; NULL: none */
     void *work;
 } p2pi_sparsifier;
 

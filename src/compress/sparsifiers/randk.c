@@ -47,6 +47,7 @@ randk_open(p2pi_sparsifier *self)
     randk_constants(self, o, (double)k / (double)self->shape.dim);
     if (o->draw == WHOLE)
         work->order = p2pi_arena_array(self->arena, self->shape.dim, sizeof *work->order);
+    self->subset = &work->subset;
     return p2pi_subset_open(&work->subset, self->shape.dim, k, self->arena);
 }
 
