@@ -123,11 +123,20 @@ compresses_difference(const p2p_collective *c)
            c->stored.dim == c->comm->shape.dim && !c->used->plain && c->comm->filter == NULL;
 }
 
+/* The scratch memory of an undivided vector is a whole vector. A large model saves it, if g is free after the step. */
+static p2p_vec
+memory_for_change(p2p_context *m, p2p_vec y)
+{
+    if (m->steps_first && y.data != m->g.data && (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
+        return m->g;
+    return p2pi_comm_scratch(&p2pi_part_of(m)->comm, p2p_view_of(m->x));
+}
+
 p2p_status
 p2p_send_step(p2p_context *m, p2p_collective *c, p2p_view g, p2p_view d, p2p_vec y)
 {
     const p2p_view x = p2p_view_of(m->x);
-    const p2p_vec change = p2pi_comm_scratch(&p2pi_part_of(m)->comm, x);
+    const p2p_vec change = memory_for_change(m, y);
     const int fused = compresses_difference(c);
     p2p_status st;
 
