@@ -94,6 +94,8 @@ typedef struct {
     p2p_error error; /* with P2P_END_FAILED: the failure */
     /** With P2P_EVENT_GRADIENT: number of the minibatch. Equal numbers mean equal samples. UINT32_MAX: all samples. */
     uint32_t draw;
+    /** With P2P_EVENT_GRADIENT: 1 if the vectors have several parts. Only then can p2p_node_layer send a layer early. */
+    int divided;
 } p2p_event;
 
 /**

@@ -194,6 +194,10 @@ class Node:
         view = lib.p2p_node_reported(self._node, index)
         return array_of(view) if view.data else None
 
+    def _is_divided(self) -> bool:
+        """Return True if the node awaits a gradient, and sends it in several parts."""
+        return self._event.kind == lib.P2P_EVENT_GRADIENT and bool(self._event.divided)
+
     def _point(self) -> np.ndarray | None:
         """Return what `next` has written to x, if the node awaits its gradient. It is borrowed until `layer`."""
         return array_of(self._event.x) if self._event.kind == lib.P2P_EVENT_GRADIENT else None

@@ -97,6 +97,7 @@ tell_gradient(p2p_node *self, p2p_event *event)
     event->kind = P2P_EVENT_GRADIENT;
     event->x = p2pi_own_loop_ask(&self->own, self->driver.machine);
     event->draw = self->driver.draw;
+    event->divided = p2pi_machine_is_divided(self->driver.machine);
 }
 
 /* Events of the background thread and of p2p_node_layer come before new work. */

@@ -443,6 +443,12 @@ p2pi_machine_subtracts(const p2pi_machine *self)
     return self->engine != NULL && p2pi_engine_traits_of(self->engine)->subtracts;
 }
 
+int
+p2pi_machine_is_divided(const p2pi_machine *self)
+{
+    return self->engine != NULL && p2pi_engine_traits_of(self->engine)->divided;
+}
+
 p2p_vec
 p2pi_machine_stepped(const p2pi_machine *self)
 {
