@@ -141,6 +141,8 @@ typedef struct {
  * The point functions send_point and receive_point return the point of the gradient, or p2p_nothing if none is
  * needed. The gradient is then in m->g. A method that needs two gradients has two stages. Local steps are passes
  * through the stages (p2p_repeat). A stage in which no node sends costs no communication.
+ *
+ * With P2P_PROBLEM_UPDATES, a point function may write the point to m->g and return it. This saves one vector.
  */
 typedef struct {
     p2p_view (*send_point)(void *self, p2p_context *m); /* point of the gradient for send */
@@ -243,8 +245,8 @@ enum {
      * nonzero entries. The root forwards the gathered messages instead if they are shorter. `others` never relay.
      */
     P2P_RELAY = 2048,
-    /* No p2p_sent. With P2P_GOSSIP: only Laplacians in `receive`, so swarm key `state` applies. With P2P_SUMMED: the
-     * method does not change the sent vector before `receive`, which calls p2p_receive once. */
+    /* P2P_GOSSIP or P2P_ALL_REDUCE without p2p_sent. Gossip has only Laplacians in `receive`, so swarm key `state` applies.
+     * With P2P_SUMMED, the method does not change the sent vector before `receive`, which calls p2p_receive once. */
     P2P_SUM_ONLY = 4096,
     P2P_UNCHANGED = 8192, /* P2P_GOSSIP: the sent vector does not change before it is mixed, which saves a pass */
     P2P_WIDENS = 16384, /* p2p_range: a node widens its range if its reference cannot follow, also without failures */

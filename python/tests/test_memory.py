@@ -46,3 +46,29 @@ def test_powersgd_needs_no_copy_of_the_update():
 def test_sgd_needs_no_tables_of_randk_and_no_whole_downlink(topology, compressor):
     swarm = local_swarm(4, method="sgd:step=1", compressor=compressor, topology=topology, search=False)
     assert max(run(lambda swarm: added_vectors(swarm, 1, 3), swarm)) < 3.5
+
+
+@pytest.mark.parametrize(
+    "method, topology, compressor, vectors",
+    [
+        ("diloco", "complete", "topk:k=1%", 4.6),  # iterate, update, momentum, compression error
+        ("local-sgd:step=1", "complete", "qinf:bits=4", 4.5),  # iterate, update, local model, messages
+        ("streaming-diloco", "complete", "topk:k=1%", 5.9),  # as diloco, with the drift and a fragment
+        ("streaming-diloco", "ring", "identity", 5.7),
+        ("streaming-diloco", "star", "qinf:bits=4", 5.9),
+    ],
+)
+def test_local_steps_need_little_more_than_their_state(method, topology, compressor, vectors):
+    swarm = local_swarm(4, method=method, topology=topology, compressor=compressor, search=False)
+    assert max(run(lambda swarm: added_vectors(swarm, 1, 9 if "stream" in method else 3), swarm)) < vectors
+
+
+def test_randk_by_layers_needs_the_tables_of_one_layer():
+    swarm = local_swarm(3, method="choco", topology="path", compressor="randk:k=10%", granularity="layer")
+    layers = {f"w{i}": (1000, width) for i, width in enumerate(range(405, 596, 10))}
+    assert max(run(lambda swarm: added_vectors(swarm, 1, 2, layers=layers), swarm)) < 4.2
+
+
+def test_undivided_gossip_needs_no_scratch_vector():
+    swarm = local_swarm(3, method="choco", topology="path", compressor="sign", part=0, search=False)
+    assert max(run(lambda swarm: added_vectors(swarm, 1, 3), swarm)) < 4.8

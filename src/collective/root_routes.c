@@ -277,7 +277,9 @@ reduce_send(p2p_collective *c, p2p_view x, int change)
 {
     const p2p_status st = gather_send(c, x, change);
 
-    return st == P2P_OK && is_star(c) ? p2pi_transfer_get(c->used, c->comm->group.degree, c->sent) : st;
+    if (st != P2P_OK || !is_star(c) || (c->flags & P2P_SUM_ONLY))
+        return st;
+    return p2pi_transfer_get(c->used, c->comm->group.degree, c->sent);
 }
 
 static p2p_status

@@ -54,8 +54,8 @@ wrong_flags(const p2p_collective_config *c)
     for (size_t i = 0; i < sizeof flag_rules / sizeof *flag_rules; i++)
         if ((c->flags & flag_rules[i].flags) && !(ON(c->route) & flag_rules[i].routes))
             return flag_rules[i].rule;
-    if ((c->flags & P2P_SUM_ONLY) && !(c->flags & P2P_SUMMED) && !may_be_compact(c))
-        return "P2P_SUM_ONLY needs P2P_SUMMED, or gossip whose references start at 0 and have rate and gain 1";
+    if ((c->flags & P2P_SUM_ONLY) && c->route != P2P_ALL_REDUCE && !may_be_compact(c))
+        return "P2P_SUM_ONLY needs P2P_ALL_REDUCE, or gossip whose references start at 0 and have rate and gain 1";
     if ((c->flags & (P2P_EACH | P2P_REPLACES)) && !references)
         return "P2P_EACH and P2P_REPLACES need P2P_REFERENCE";
     if ((c->flags & (P2P_EACH | P2P_SUMMED | P2P_NUMBER)) && (c->others != NULL || c->basis != NULL))

@@ -16,6 +16,12 @@ count_layers(const p2pi_gradients *self)
     return layers;
 }
 
+static int
+has_updates(const p2pi_gradients *self)
+{
+    return (p2p_problem_flags(self->problem) & P2P_PROBLEM_UPDATES) != 0;
+}
+
 p2p_status
 p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi_arena *arena)
 {
@@ -23,7 +29,7 @@ p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi
 
     *self = (p2pi_gradients){ config->problem, config->batch, .g = shape, .joined = shape, .timed = config->timed };
     if ((self->samples = p2pi_arena_array(arena, self->batch.size, sizeof *self->samples)) == NULL ||
-        ((config->part > 0 || p2pi_chunk_entries(p2p_view_of(shape), config->chunk) > 0) &&
+        ((config->part > 0 || p2pi_chunk_entries(p2p_view_of(shape), config->chunk) > 0 || has_updates(self)) &&
          (self->joined.data = p2pi_arena_take(arena, p2pi_bytes_of(shape))) == NULL))
         return P2P_ENOMEM;
     /* If f = 0, the driver computes no gradient. */
@@ -39,10 +45,14 @@ offset_of(const p2pi_gradients *self, const p2pi_part *part)
     return (size_t)((char *)part->context.g.data - (char *)self->g.data) / p2p_dtype_size(self->g.type);
 }
 
-/* The last part begins the vectors. Usually all points are the iterate, which needs no copy. */
+/*
+ * The last part begins the vectors. Usually all points are the iterate, which needs no copy. A driver with updates
+ * keeps the point in g, so it needs no other vector.
+ */
 static p2p_status
 join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *point, p2p_view *x)
 {
+    const p2p_vec joined = self->final != NULL && has_updates(self) ? self->g : self->joined;
     p2p_vec whole = { parts->at[parts->count - 1]->context.x.data, self->g.dim, self->g.type };
 
     *x = p2p_nothing;
@@ -52,14 +62,14 @@ join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *
         *x = p2pi_stage_point(part, point);
         if (part->mistake != NULL)
             return p2pi_part_status(part, P2P_OK);
-        if (x->data == NULL || parts->count == 1)
+        if (x->data == NULL || (parts->count == 1 && x->data != self->g.data))
             continue;
-        if (whole.data != self->joined.data && x->data != part->context.x.data) {
+        if (whole.data != joined.data && x->data != part->context.x.data) {
             if (i > 0)
-                p2p_vec_copy(self->joined, p2p_view_of(whole));
-            whole = self->joined;
+                p2p_vec_copy(joined, p2p_view_of(whole));
+            whole = joined;
         }
-        if (whole.data == self->joined.data)
+        if (whole.data == joined.data)
             p2p_vec_copy(p2pi_slice(whole, offset_of(self, part), x->dim), *x);
         *x = p2p_view_of(whole);
     }

@@ -41,6 +41,8 @@ p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
     x = point != NULL ? point(self->options, m) : p2p_nothing;
     if (x.data != NULL && (x.dim != m->x.dim || x.type != m->x.type))
         self->mistake = "the point of a gradient must have the size and type of the iterate";
+    if (x.data == m->g.data && !(p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
+        self->mistake = "the point of a gradient may be g only with P2P_PROBLEM_UPDATES";
     self->has_gradient |= x.data != NULL;
     return x;
 }

@@ -100,21 +100,47 @@ choose_pieces(streaming *self, const p2p_setting *at)
     return P2P_OK;
 }
 
+/* Pieces have at most two sizes. Those of one size share their buffers, unless the compressor has a state. */
+static p2p_collective *
+shared_collective(const streaming *self, const p2p_compressor_constants *c, size_t piece)
+{
+    for (size_t i = 0; i < piece && !(c->traits & P2P_STATEFUL); i++)
+        if (size_of(self, i, 1) == size_of(self, piece, 1))
+            return self->mean[i];
+    return NULL;
+}
+
 static p2p_status
 open_pieces(streaming *self, p2p_context *m)
 {
     p2p_collective_config config = { .route = P2P_ALL_REDUCE, .stream = 1 };
+    const p2p_compressor_constants *c;
     int biased;
     p2p_status st = p2pi_is_biased(m, NULL, &biased);
 
     if (biased && (st = p2pi_check_feedback(m, m->setting->compressor, 0)) == P2P_OK)
         st = p2p_vector(m, "e", P2P_OWN, 0, &self->error);
-    config.flags = m->setting->roots == 0 ? P2P_SUMMED | P2P_ONE_MODEL : 0;
+    if (st == P2P_OK)
+        st = p2p_constants(m, NULL, 0, &c, NULL);
+    config.flags = (m->setting->roots == 0 ? P2P_SUMMED | P2P_ONE_MODEL : 0) | (biased ? 0 : P2P_SUM_ONLY);
     for (size_t i = 0; i < piece_count(self) && st == P2P_OK; i++) {
         config.dim = size_of(self, i, 1);
-        st = p2p_open(m, &self->mean[i], &config);
+        if ((self->mean[i] = shared_collective(self, c, i)) == NULL)
+            st = p2p_open(m, &self->mean[i], &config);
     }
     return st;
+}
+
+/* With a single step of sgd, y can replace the gradient. A program that updates its model also takes its point in g. */
+static p2p_status
+start_local_model(streaming *self, p2p_context *m)
+{
+    if (self->levels.y.data != NULL)
+        return P2P_OK;
+    if (!(p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
+        return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y);
+    self->levels.y = m->g;
+    return P2P_OK;
 }
 
 /* Without overlap, the fragment travels in one more pass, which has no inner step. */
@@ -125,8 +151,7 @@ streaming_start(void *instance, p2p_context *m)
     p2p_status st;
 
     if ((st = p2pi_levels_start(&self->levels, m, &self->options, NULL)) != P2P_OK ||
-        (st = choose_pieces(self, m->setting)) != P2P_OK ||
-        (self->levels.y.data == NULL && (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y)) != P2P_OK) ||
+        (st = choose_pieces(self, m->setting)) != P2P_OK || (st = start_local_model(self, m)) != P2P_OK ||
         (st = p2p_vector(m, "drift", P2P_OWN, 0, &self->drift)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, m->x.dim / (size_t)self->fragments + 1, &self->v)) != P2P_OK)
         return st;
@@ -200,6 +225,21 @@ outer_step(streaming *self, p2p_context *m)
 }
 
 /* y is computed again, because the node may have copied x while it waited for the messages. */
+static void
+inner_step(streaming *self, p2p_context *m)
+{
+    const p2p_view x = p2p_view_of(m->x), drift = p2p_view_of(self->drift);
+    const p2p_vec y = self->levels.y;
+
+    if (m->pass < self->levels.tau && y.data == m->g.data) {
+        p2p_vec_combine3(y, 1, x, -1, drift, -m->step, p2p_view_of(m->g));
+        return;
+    }
+    p2p_vec_sub(y, x, drift);
+    if (m->pass < self->levels.tau)
+        p2pi_optimiser_step(&self->levels.inner, y, m->g, m->step);
+}
+
 static p2p_status
 streaming_receive(void *instance, p2p_context *m)
 {
@@ -209,9 +249,7 @@ streaming_receive(void *instance, p2p_context *m)
 
     if (st != P2P_OK)
         return st;
-    p2p_vec_sub(self->levels.y, p2p_view_of(m->x), p2p_view_of(self->drift));
-    if (m->pass < self->levels.tau)
-        p2pi_optimiser_step(&self->levels.inner, self->levels.y, m->g, m->step);
+    inner_step(self, m);
     if (piece + 1 == (int64_t)self->pieces)
         outer_step(self, m);
     p2p_vec_sub(self->drift, p2p_view_of(m->x), p2p_view_of(self->levels.y));

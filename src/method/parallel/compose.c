@@ -89,23 +89,23 @@ run(p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
     return function != NULL ? function(self, m) : P2P_OK;
 }
 
-/* A row that only averages needs neither its gradient nor its own message after sending. This saves two vectors. */
+/* A row that only averages needs neither m->g nor its own message after sending. This saves two vectors. */
 static p2p_status
 make_direction(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
 {
-    if (row->source != NULL || row->up != &p2pi_up_mean || row->down != &p2pi_down_direction ||
+    if (!self->row.source->releases_g || row->up != &p2pi_up_mean || row->down != &p2pi_down_direction ||
         (p2p_problem_flags(m->problem) & P2P_PROBLEM_ZERO))
         return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->out);
     self->opening.flags |= p2pi_is_summed(self, m) ? P2P_SUM_ONLY : 0;
     self->out = m->g;
-    m->discards_gradient = 1;
+    m->discards_gradient = row->source == NULL;
     return P2P_OK;
 }
 
 p2p_status
 p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
 {
-    static const p2pi_source gradient = { .by_parts = 1 };
+    static const p2pi_source gradient = { .by_parts = 1, .releases_g = 1 };
     const p2pi_source *source = row->source != NULL ? row->source : &gradient;
     p2p_status st;
 

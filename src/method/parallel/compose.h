@@ -28,6 +28,7 @@ typedef struct {
     p2pi_part_fn *step;                                /* updates x from `out`, instead of the optimiser */
     int by_parts;                                      /* the source allows m->by_parts */
     int chooses_step;                                  /* start sets the automatic step size, instead of the row */
+    int releases_g;                                    /* only compute uses m->g, so `out` may share its memory */
 } p2pi_source;
 
 /** An uplink sends m->g and sets `out` at the root. A downlink reads `out` at the root and updates x at all nodes. */

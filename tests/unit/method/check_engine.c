@@ -482,6 +482,28 @@ START_TEST(users_register_methods)
 }
 END_TEST
 
+static p2p_view
+at_g(void *self, p2p_context *m)
+{
+    (void)self;
+    return p2p_view_of(m->g);
+}
+
+START_TEST(only_updates_allow_a_point_in_g)
+{
+    static const p2p_stage stage = { at_g, plain_send, NULL, plain_receive };
+    p2p_method method = plain;
+
+    method.entry.name = "point-in-g";
+    method.stages = &stage;
+    ck_ok(p2p_method_register(&method));
+    trial_close(&t);
+    trial_open(&t, "complete", 4, "consensus:dim=6", P2P_F64, 1);
+    ck_ok(trial_start(&t, "point-in-g", "identity"));
+    ck_fails(lockstep_round(&t.swarm, 0), P2P_EINVAL, "may be g only with P2P_PROBLEM_UPDATES");
+}
+END_TEST
+
 Suite *
 engine_suite(void)
 {
@@ -505,6 +527,7 @@ engine_suite(void)
     tcase_add_test(tc, minibatches_are_numbered_through);
     tcase_add_loop_test(tc, an_engine_is_small, 0, 2);
     tcase_add_test(tc, users_register_methods);
+    tcase_add_test(tc, only_updates_allow_a_point_in_g);
     suite_add_tcase(suite, tc);
     return suite;
 }

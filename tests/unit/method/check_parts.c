@@ -35,6 +35,8 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
     (void)idx, (void)count;
     gradients++;
+    if (x.data == g.data)
+        return P2P_EINVAL;
     for (size_t k = 0; k < DIM; k++)
         p2p_vec_set(
             g, k, (1 + (double)k / DIM) * (p2p_vec_get(x, k) - centre((size_t)((p2p_problem **)user - problems), k)));
@@ -156,6 +158,29 @@ START_TEST(parts_draw_different_random_numbers)
         both += x[k] != 0 && x[DIM / 2 + k] != 0;
     ck_assert_double_gt(p2p_vec_norm2(p2pi_engine_iterate(one.engines[0])), 0);
     ck_assert_uint_lt(both, 3);
+}
+END_TEST
+
+/* The point is in g, or is joined from parts. The problem must get it in other memory than the gradient. */
+START_TEST(updates_change_no_result_of_local_steps)
+{
+    static const char *const methods[] = { "streaming-diloco:tau=1,step=0.3",
+                                           "streaming-diloco:tau=1,step=0.3,overlap=0,fragments=3",
+                                           "local-sgd:step=0.3" };
+    p2pi_engine_config config = on("complete", methods[_i], "identity");
+    const p2p_layer whole = { "w", DIM, 1, 0, 0 };
+    const p2p_problem_vt table = { sizeof table, &whole, 1, .flags = P2P_PROBLEM_UPDATES, .grad = gradient };
+    p2p_problem *updates[NODES];
+
+    for (size_t i = 0; i < NODES; i++)
+        ck_ok(p2p_problem_callback(&updates[i], &table, &problems[i], P2P_F64));
+    ck_ok(start(&one, config, 0, 1));
+    config.chunk = CHUNK * sizeof(double);
+    ck_ok(lockstep_new(&other, &config, updates, NULL));
+    ck_assert(end_equal(0, ROUNDS));
+    lockstep_clear(&other);
+    for (size_t i = 0; i < NODES; i++)
+        p2p_problem_destroy(&updates[i]);
 }
 END_TEST
 
@@ -619,6 +644,7 @@ parts_suite(void)
     }
     tcase_add_loop_test(tc, threads_do_not_change_the_result, 0, 3);
     tcase_add_test(tc, parts_draw_different_random_numbers);
+    tcase_add_loop_test(tc, updates_change_no_result_of_local_steps, 0, 3);
     tcase_add_loop_test(tc, the_optimum_is_reached_after_a_failure_without_an_early_gradient, 0, 3);
     tcase_add_test(tc, parts_scale_a_compressor_once);
     tcase_add_test(tc, whole_vectors_are_announced);
