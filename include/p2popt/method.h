@@ -306,9 +306,10 @@ P2P_API p2p_status p2p_open(p2p_context *m, p2p_collective **out, const p2p_coll
 
 /** Lifetime of a vector. */
 typedef enum {
-    P2P_SCRATCH, /* valid within a round */
-    P2P_OWN,     /* state of this node, saved in checkpoints */
-    P2P_COMMON   /* equal at all nodes; a node that rejoins copies it from another node */
+    P2P_SCRATCH,       /* valid within a round */
+    P2P_OWN,           /* state of this node, saved in checkpoints */
+    P2P_COMMON,        /* equal at all nodes; a node that rejoins copies it from another node */
+    P2P_SHARED_SCRATCH /* valid within one function of a stage, and not zeroed. All such vectors may share their memory */
 } p2p_keeping;
 
 /** Allocate a zeroed vector of dim entries; 0: as many as the iterate. */

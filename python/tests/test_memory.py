@@ -72,3 +72,11 @@ def test_randk_by_layers_needs_the_tables_of_one_layer():
 def test_undivided_gossip_needs_no_scratch_vector():
     swarm = local_swarm(3, method="choco", topology="path", compressor="sign", part=0, search=False)
     assert max(run(lambda swarm: added_vectors(swarm, 1, 3), swarm)) < 4.8
+
+
+def test_muon_needs_the_work_memory_of_one_layer():
+    swarm = local_swarm(2, method="diloco:outer=muon", topology="complete", compressor="sign", search=False)
+    layers = {f"w{i}": (250, 250) for i in range(160)}
+    assert (
+        max(run(lambda swarm: added_vectors(swarm.replace(part="250kB"), swarm.rank, 2, layers=layers), swarm)) < 5.5
+    )

@@ -23,6 +23,8 @@ struct p2pi_pool {
     void *scratch;
     size_t bytes;
     p2pi_shared_scratch work; /* of the shared members */
+    void *shared;             /* of the methods, in the arena of `work` */
+    size_t shared_bytes;
 };
 
 p2p_status
@@ -171,6 +173,21 @@ void *
 p2pi_pool_scratch(p2pi_pool *self)
 {
     return self->scratch;
+}
+
+/* The size at least doubles, so all earlier blocks together are shorter than the last one. */
+void *
+p2pi_pool_shared(p2pi_pool *self, size_t bytes)
+{
+    const size_t grown = bytes > 2 * self->shared_bytes ? bytes : 2 * self->shared_bytes;
+
+    if (bytes <= self->shared_bytes)
+        return self->shared;
+    if (self->work.arena == NULL && p2pi_arena_new(&self->work.arena) != P2P_OK)
+        return NULL;
+    self->shared = p2pi_arena_take(self->work.arena, grown);
+    self->shared_bytes = self->shared != NULL ? grown : 0;
+    return self->shared;
 }
 
 p2p_status

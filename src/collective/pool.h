@@ -29,5 +29,7 @@ p2p_status p2pi_pool_compressor_error(p2pi_pool *self, const p2p_compressor *com
 /** The scratch memory has at least the reserved bytes, and is aligned to 64 bytes. A reservation may move it. */
 p2p_status p2pi_pool_reserve(p2pi_pool *self, size_t bytes);
 void *p2pi_pool_scratch(p2pi_pool *self);
+/** Returns memory for P2P_SHARED_SCRATCH, valid as long as the pool exists. NULL: there is no memory. */
+void *p2pi_pool_shared(p2pi_pool *self, size_t bytes);
 
 #endif

@@ -153,7 +153,7 @@ start_muon(p2pi_optimiser *self, p2p_context *m)
         if (p2pi_orthogonalise_work(&self->layer[l]) > most)
             most = p2pi_orthogonalise_work(&self->layer[l]);
     m->whole_layers = 1;
-    return p2p_vector(m, NULL, P2P_SCRATCH, most, &self->work);
+    return p2p_vector(m, NULL, P2P_SHARED_SCRATCH, most, &self->work);
 }
 
 static p2p_status
