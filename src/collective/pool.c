@@ -22,6 +22,9 @@ struct p2pi_pool {
     void *scratch;
     size_t bytes;
     p2pi_slots work; /* of the shared members */
+    void *shared;    /* of the methods */
+    size_t shared_bytes;
+    p2pi_arena *arena; /* of `shared` and its predecessors; NULL: none yet */
 };
 
 p2p_status
@@ -49,6 +52,7 @@ p2pi_pool_destroy(p2pi_pool **self)
     free_list((*self)->members);
     free_list((*self)->private);
     free((*self)->scratch);
+    p2pi_arena_destroy(&(*self)->arena);
     free(*self);
     *self = NULL;
 }
@@ -180,6 +184,21 @@ void *
 p2pi_pool_scratch(p2pi_pool *self)
 {
     return self->scratch;
+}
+
+/* The size at least doubles, so all earlier blocks together are shorter than the last one. */
+void *
+p2pi_pool_shared(p2pi_pool *self, size_t bytes)
+{
+    const size_t grown = bytes > 2 * self->shared_bytes ? bytes : 2 * self->shared_bytes;
+
+    if (bytes <= self->shared_bytes)
+        return self->shared;
+    if (self->arena == NULL && p2pi_arena_new(&self->arena) != P2P_OK)
+        return NULL;
+    self->shared = p2pi_arena_take(self->arena, grown);
+    self->shared_bytes = self->shared != NULL ? grown : 0;
+    return self->shared;
 }
 
 p2p_status

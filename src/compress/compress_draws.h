@@ -21,7 +21,7 @@ void p2pi_draw_dithers_at(const p2p_env *env, unsigned comp, unsigned bits, size
 /** The same n dithers as words: p2pi_spread_dithers. */
 void p2pi_draw_dither_words(const p2p_env *env, unsigned comp, unsigned bits, size_t at, size_t n, uint32_t *word);
 
-/** Scratch for drawing k of d without replacement. Both arrays are zero between draws. */
+/** Scratch for drawing k of d without replacement. The marks are zero between draws. */
 typedef struct {
     size_t dim, slots;
     uint64_t ratio;          /* 2^32 slots / dim */
