@@ -74,6 +74,7 @@ def test_sgd_needs_the_work_memory_of_one_layer(topology, compressor, vectors):
     assert max(run(node, swarm)) < vectors
 
 
+@pytest.mark.parametrize(
     "method, topology, compressor, vectors",
     [
         ("diloco", "complete", "topk:k=1%", 4.6),  # iterate, update, momentum, compression error
