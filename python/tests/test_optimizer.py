@@ -318,6 +318,30 @@ class Destructive(torch.optim.SGD):
             parameter.data = parameter.data - parameter.grad.mul_(0.01)
 
 
+class Counting(torch.optim.SGD):
+    """Has a counter in its parameter group."""
+
+    def step(self):
+        group = self.param_groups[0]
+        count = group.setdefault("count", torch.zeros(())).add_(1)
+        for parameter in group["params"]:
+            parameter.data -= parameter.grad / (100 * count)
+
+
+class Wrapper(torch.optim.Optimizer):
+    """Does not call the constructor of its base class, as Lookahead."""
+
+    def __init__(self, parameters, lr):
+        self.inner = torch.optim.SGD(parameters, lr=lr)
+        self.param_groups, self.state, self.defaults = self.inner.param_groups, self.inner.state, {}
+
+    def zero_grad(self):
+        self.inner.zero_grad()
+
+    def step(self):
+        self.inner.step()
+
+
 @pytest.mark.parametrize(
     "kind, options",
     [
@@ -326,6 +350,8 @@ class Destructive(torch.optim.SGD):
         (torch.optim.SGD, {"momentum": 0.9, "nesterov": True}),
         (torch.optim.SGD, {"momentum": 0.9, "nesterov": True, "foreach": True}),
         (Destructive, {}),
+        (Counting, {}),
+        (Wrapper, {}),
     ],
 )
 def test_a_prediction_changes_no_gradient_and_no_parameter(kind, options):
@@ -519,17 +545,93 @@ def test_a_change_of_one_of_many_tensors_is_found_at_once(change, index):
     assert run(node, exact_swarm()) == [{-1}] * 2
 
 
-def test_a_replaced_tensor_whose_old_memory_is_in_use_is_found_with_a_warning(caplog):
+@pytest.mark.parametrize("index", range(4))
+def test_an_assignment_to_data_counts_if_the_old_memory_is_in_use(index):
     def node(swarm):
         model, optimizer = many_tensors(swarm)
-        old = model[3].data
-        model[3].data = old.clone()
-        for _ in range(4):
-            descend(model, optimizer, 2 * swarm.rank)
-        optimizer.leave()
-        return set(flat(model)), caplog.text.count(".data was replaced")
+        old = model[index].data
+        model[index].data = old + 1
+        descend(model, optimizer, 2 * swarm.rank)
+        return model[index].tolist()
 
-    assert run(node, exact_swarm()) == [({-4}, 1)] * 2
+    assert run(node, exact_swarm()) == [[0, 0]] * 2
+
+
+def test_earlier_views_of_the_parameters_follow_the_training():
+    model = network()
+    views = {name: model.state_dict()[name] for name in list(model.state_dict())[::2]}
+    optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0, part=64))
+    train(model, optimizer, 0, range(6))
+    assert all(torch.equal(view, model.state_dict()[name]) for name, view in views.items())
+    assert len(optimizer._connection.replica._vector.separate()) == len(views)
+    optimizer.leave()
+
+
+def test_momentum_does_not_move_a_frozen_parameter():
+    def node(swarm):
+        model = network()
+        optimizer = Optimizer(momentum(model), model, swarm)
+        for step in range(8):
+            model[0].requires_grad_(step < 3)
+            optimizer.zero_grad(set_to_none=False)
+            loss_of(model, swarm.rank, step).backward()
+            optimizer.step()
+        optimizer.leave()
+        return flat(model)
+
+    assert np.array_equal(*run(node, exact_swarm()))
+
+
+@pytest.mark.parametrize("index", range(4))
+def test_nodes_with_different_local_steps_freeze_in_the_same_round(index):
+    def node(swarm):
+        model, every = nn.ParameterList(torch.zeros(2) for _ in range(200)), 1 + 3 * swarm.rank
+        optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm, every=every)
+        for step in range(8 * every):
+            model[index].requires_grad_(step < every)
+            descend(model, optimizer, 1)
+        optimizer.leave()
+        return flat(model)
+
+    assert np.array_equal(*run(node, exact_swarm(method="diloco")))
+
+
+def test_the_limit_of_rounds_includes_those_before_a_change_of_the_parameters():
+    def node(swarm):
+        model, optimizer = many_tensors(swarm)
+        with pytest.raises(p2popt.RunEnded, match="after round 9: rounds"):
+            for step in range(10):
+                model[0].requires_grad_(step > 5 or step < 1)
+                descend(model, optimizer, 2 * swarm.rank)
+        return model[1].tolist()
+
+    assert run(node, exact_swarm(rounds=9)) == [[-9, -9]] * 2
+
+
+def test_the_first_forward_pass_may_come_in_the_turn_of_another_optimizer():
+    def node(swarm):
+        model = network(swarm.rank)
+        optimizer = Optimizer(momentum(model), model, swarm)
+        loss_of(model.requires_grad_(False), 0, 0)
+        train(model.requires_grad_(True), optimizer, swarm.rank, range(4))
+        optimizer.leave()
+        return flat(model)
+
+    assert np.array_equal(*run(node, exact_swarm()))
+
+
+def test_a_node_says_that_new_parameters_need_a_node_that_has_left(caplog):
+    def node(swarm):
+        model, optimizer = many_tensors(swarm)
+        if swarm.rank == 1:
+            return optimizer.leave()
+        model[0].requires_grad_(False)
+        with pytest.raises(p2popt.Timeout):
+            for _ in range(8):
+                descend(model, optimizer, 1)
+        assert "also if they have left" in caplog.text
+
+    run(node, exact_swarm(round_timeout=1, connect_timeout=4))
 
 
 def test_one_of_many_tensors_stays_constant_soon_after_it_is_frozen():

@@ -1,6 +1,8 @@
 """The consecutive runs of one optimizer."""
 
 import contextlib
+import logging
+import threading
 import time
 import weakref
 from typing import Any, Callable
@@ -10,7 +12,12 @@ import torch
 from ..errors import Refused
 from ..swarm import Swarm
 from ._replica import Replica
-from ._selection import parameters_of
+from ._selection import mask_of, parameters_of
+
+_INCOMPLETE = (
+    "the trained parameters have changed, so the swarm starts again: it waits for all nodes, also if they have left"
+)
+_logger = logging.getLogger("p2popt")
 
 
 def _before_forward(model: torch.nn.Module, method: Callable[[], Any]) -> list[Any]:
@@ -37,11 +44,14 @@ class Connection:
         self.saved: dict[str, Any] = {}  # the state from which the next run resumes
         self._model, self._swarm, self._buffers, self._overlap = model, swarm, buffers, overlap
         self._earlier: int | None = None  # rounds before the present run
+        self._first_mask = mask_of(optimizer)
         self._triggers = _before_forward(model, self.open)
 
     def open(self) -> Replica:
         """Return the present run. Connect if there is none."""
         if self.replica is None:
+            if self._earlier is None and not any(mask_of(self.optimizer)):  # during the turn of another optimizer
+                self.saved = {"mask": self._first_mask, **self.saved}
             with torch.inference_mode(False):
                 self.replica = Replica(
                     self.optimizer, self._model, self._swarm, self._buffers, self.saved, self._earlier
@@ -57,16 +67,24 @@ class Connection:
         """The first round of the new run combines the values that the nodes had. It repeats the last round number."""
         self._close()
         own = [(p, p.detach().clone()) for p in parameters_of(self.optimizer) if p.requires_grad]
-        # A neighbour refuses the new run until it has ended its old one.
-        deadline = time.monotonic() + float(self._swarm["round-timeout"])
-        while self.replica is None and time.monotonic() < deadline:
-            with contextlib.suppress(Refused):
-                self.open()
-        replica = self.open()
+        replica = self._open_again()
         while own:
             parameter, value = own.pop()
             parameter.data.copy_(value)
         replica.exchange()
+
+    def _open_again(self) -> Replica:
+        """A neighbour refuses the new run until it has ended its old one."""
+        patience = float(self._swarm["round-timeout"])
+        deadline, notice = time.monotonic() + patience, threading.Timer(patience, _logger.warning, [_INCOMPLETE])
+        notice.start()
+        try:
+            while self.replica is None and time.monotonic() < deadline:
+                with contextlib.suppress(Refused):
+                    self.open()
+            return self.open()
+        finally:
+            notice.cancel()
 
     def _close(self) -> None:
         """Free the vectors of the old run before the new one allocates its own."""

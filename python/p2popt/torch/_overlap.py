@@ -91,18 +91,19 @@ def _keeps_gradients(optimizer: torch.optim.Optimizer) -> bool:
 def _predict(optimizer: torch.optim.Optimizer, parameters: list[torch.Tensor], scratch: _Scratch) -> None:
     """Do a step on the memory of the parameters. It changes neither their versions nor the optimizer."""
     twins = {parameter: parameter.data for parameter in parameters}
-    groups = [
-        {**group, "params": [twins[p] for p in group["params"] if p in twins]} for group in optimizer.param_groups
-    ]
-    state: Any = collections.defaultdict(dict)
-    keeps_gradients = _keeps_gradients(optimizer)
+    shadow = object.__new__(type(optimizer))
+    vars(shadow).update(defaults=optimizer.defaults, state=collections.defaultdict(dict), param_groups=[])
+    vars(shadow).update(_optimizer_step_pre_hooks={}, _optimizer_step_post_hooks={})
+    keeps_gradients, step = _keeps_gradients(optimizer), type(optimizer).step
     with scratch.scope():
+        for group in optimizer.param_groups:
+            if members := [twins[p] for p in group["params"] if p in twins]:
+                options = {key: scratch.copy(group[key]) for key in group.keys() - {"params", "param_names"}}
+                shadow.param_groups.append({**options, "params": members})
         for parameter, twin in twins.items():
             twin.grad = parameter.grad if keeps_gradients and twin.is_cpu else scratch.copy(parameter.grad)
-            state[twin] = {key: scratch.copy(value) for key, value in optimizer.state.get(parameter, {}).items()}
-        shadow = object.__new__(type(optimizer))
-        shadow.__setstate__({"defaults": optimizer.defaults, "state": state, "param_groups": groups})
-        shadow.step()
+            shadow.state[twin] = {key: scratch.copy(v) for key, v in optimizer.state.get(parameter, {}).items()}
+        (step.__wrapped__ if getattr(step, "hooked", False) else step)(shadow)  # without the hooks of the program
     for parameter, twin in twins.items():
         if twin.data_ptr() != parameter.data_ptr():  # the optimizer has replaced the memory
             parameter.data.copy_(twin)

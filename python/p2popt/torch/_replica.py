@@ -62,7 +62,7 @@ class Replica:
         self.steps = 0  # local steps in this round
         self.running = True
         self.overlap: Overlap | None = None
-        self._vector = vector = Vector(trained, [*untrained, *model.buffers()])
+        self._vector = vector = Vector(trained)
         _return_free_memory()  # the former memory of the parameters
         limit = min(2**16 + 4 * vector.x.nbytes, 2**30) - _HEAD.size
         self._constants = Constants(untrained, model, tables, limit)
@@ -77,6 +77,7 @@ class Replica:
             _adapt(swarm, vector), vector.x, layers=vector.shapes, formats=vector.formats, kept=kept, state=state
         )
         try:
+            self._rounds = int(self.node.swarm["rounds"])
             self._advance()
             (self._earlier,) = _HEAD.unpack_from(self.node.kept)
             if earlier is None and "start" not in saved:  # else the program has its own values
@@ -109,8 +110,8 @@ class Replica:
             gives = self.node.swarm.rank == 0 or robust
             self._statistics.average(self.node, contributes=gives and not joins)
 
-    def _advance(self, turn: slice = slice(None)) -> None:
-        separate = self._vector.separate(turn)
+    def _advance(self) -> None:
+        separate = self._vector.separate()
         for layer in separate:
             layer.store(layer.parameter.data)
         errors = self.overlap.settle() if self.overlap else ()
@@ -129,7 +130,8 @@ class Replica:
 
     def before_step(self) -> None:
         if not self.running:
-            raise RunEnded(f"the run has ended after round {self.round}: {self.node.end or 'left'}")
+            end = "rounds" if self.round >= self._rounds else self.node.end or "left"
+            raise RunEnded(f"the run has ended after round {self.round}: {end}")
         if self.overlap:
             self.overlap.before_step()
 
@@ -148,13 +150,16 @@ class Replica:
 
         Return True if the optimizer now trains other parameters. All nodes find this in the same round.
         """
-        turn, self.steps = self._vector.turn(self.round, self.steps or 1), 0
-        self._advance(turn)
+        self.steps = 0
+        self._advance()
         if self.running:
             self._statistics.average(self.node)
         if self.running and self._constants.are_sent and time.monotonic() >= self._next_refresh:
             self._refresh_constants()
-        return self.running and self._selection.has_changed(turn)
+        round = self.round
+        if self.running and self._earlier and round >= self._rounds:  # the node counts only the rounds of this run
+            self.disconnect()
+        return self.running and self._selection.has_changed(round)
 
     def _refresh_constants(self) -> None:
         """A node that joins needs the present values, as of a codebook. This takes at most 1 % of the time."""

@@ -1,18 +1,14 @@
 """The trained parameters of a model as one vector of the node."""
 
-import collections
-import logging
-import weakref
-from typing import Iterable, Mapping
+from typing import Mapping
 
 import numpy as np
 import torch
+from torch.multiprocessing.reductions import StorageWeakRef
 
 from ..errors import InvalidArgument
 
 _FORMATS = {torch.float16: "f16", torch.bfloat16: "bf16"}
-_WINDOW = 64  # layers that are checked for each step
-_logger = logging.getLogger("p2popt")
 
 
 class Layer:
@@ -24,15 +20,18 @@ class Layer:
         self.address = self.piece.data_ptr()
         self.piece.copy_(parameter.data)
 
-    def fits(self) -> bool:
-        parameter, piece = self.parameter, self.piece
-        return (parameter.device, parameter.dtype) == (piece.device, piece.dtype) and parameter.is_contiguous()
+    def share(self) -> None:
+        """Move the parameter to the piece, unless another tensor uses its memory and would no longer follow it.
 
-    def share(self) -> np.ndarray:
-        """Move the parameter to the piece. Return an array that is freed when no tensor uses this memory any more."""
-        array = self.piece.numpy()
-        self.parameter.data = torch.from_numpy(array)
-        return array
+        The parameter gets its own storage object, so that `share_memory_` does not move the piece too.
+        """
+        parameter, piece = self.parameter, self.piece
+        if (parameter.device, parameter.dtype) != (piece.device, piece.dtype) or not parameter.is_contiguous():
+            return
+        former, offset = StorageWeakRef(_storage(parameter)), parameter.storage_offset()
+        parameter.data = torch.from_numpy(piece.numpy())
+        if (storage := torch.UntypedStorage._new_with_weak_ptr(former.cdata)) is not None:
+            parameter.data = piece.new_empty(0).set_(storage, offset, piece.shape, parameter.stride())
 
     def store(self, value: torch.Tensor) -> None:
         """Write a new value of the parameter. A narrower type only adds its change, so no precision is lost."""
@@ -47,12 +46,9 @@ class Layer:
 
 
 class Vector:
-    """The array x of float32 or float64. Its memory is pinned if a parameter is on a CUDA device.
+    """The array x of float32 or float64. Its memory is pinned if a parameter is on a CUDA device."""
 
-    `others` are the remaining tensors of the model. They may be views of the parameters.
-    """
-
-    def __init__(self, parameters: Mapping[str, torch.Tensor], others: Iterable[torch.Tensor]) -> None:
+    def __init__(self, parameters: Mapping[str, torch.Tensor]) -> None:
         if not parameters:
             raise InvalidArgument("the optimizer has no parameter that requires a gradient")
         tensors = [_real(name, tensor) for name, tensor in parameters.items()]
@@ -63,36 +59,20 @@ class Vector:
         self.x = torch.empty(int(ends[-1]), dtype=dtype, device="cpu", pin_memory=pinned).numpy()
         self.layers = list(map(Layer, tensors, np.split(self.x, ends[:-1])))
         self._complex = [(layer, p) for layer, p in zip(self.layers, parameters.values()) if p.is_complex()]
-        # A move would separate a parameter from its views, such as a tied transpose or the result of `_real`.
-        users = collections.Counter(_storage(t) for t in (*tensors, *others) if t.layout == torch.strided)
-        self._shared = weakref.WeakValueDictionary(
-            (layer, layer.share())
-            for layer, p in zip(self.layers, parameters.values())
-            if layer.fits() and not p.is_complex() and users[_storage(p)] == 1
-        )
+        for layer, parameter in zip(self.layers, parameters.values()):
+            if not parameter.is_complex():
+                layer.share()
         self._tensors, self._addresses = tensors, [layer.address for layer in self.layers]
         self.shapes = {name: tensor.shape for name, tensor in zip(parameters, tensors)}
         self.formats = {name: _FORMATS[t.dtype] for name, t in zip(parameters, tensors) if t.dtype in _FORMATS}
 
-    def turn(self, round: int, steps: int) -> slice:
-        """Return the layers to check after a round of `steps` steps. A check of all would take 40 ns for each."""
-        turns = 1 + (len(self.layers) - 1) // (_WINDOW * steps)
-        return slice(round % turns, None, turns)
-
-    def separate(self, turn: slice = slice(None)) -> list[Layer]:
-        """Return the layers that need copies. The program can replace the memory of a parameter at any time.
-
-        The layer then leaves `_shared` at once, unless another tensor keeps the old memory. Only then it needs its turn.
-        """
-        if len(self._shared) == len(self.layers):
-            if list(map(torch.Tensor.data_ptr, self._tensors[turn])) == self._addresses[turn]:
-                return []
+    def separate(self) -> list[Layer]:
+        """Return the layers that need copies. The program can replace the memory of a parameter at any time."""
+        if list(map(torch.Tensor.data_ptr, self._tensors)) == self._addresses:  # the usual case, at half of the cost
+            return []
         for layer, parameter in self._complex:
             layer.parameter = torch.view_as_real(parameter.data)
-        separate = [layer for layer in self.layers if layer.parameter.data_ptr() != layer.address]
-        if [layer for layer in separate if self._shared.pop(layer, None) is not None] and len(self.layers) > _WINDOW:
-            _logger.warning("the last updates of a parameter may be sent late, because its .data was replaced")
-        return separate
+        return [layer for layer in self.layers if layer.parameter.data_ptr() != layer.address]
 
     def load(self) -> None:
         """Write x to the parameters."""
@@ -104,9 +84,8 @@ def bytes_of(tensor: torch.Tensor) -> np.ndarray:
     return tensor.data.cpu().contiguous().reshape(-1).view(torch.uint8).numpy()
 
 
-def _storage(tensor: torch.Tensor) -> int:
-    """Return the address at which the storage of a dense tensor begins."""
-    return tensor.data_ptr() - tensor.storage_offset() * tensor.element_size()
+def _storage(tensor: torch.Tensor) -> torch.UntypedStorage:
+    return tensor.untyped_storage() if hasattr(tensor, "untyped_storage") else tensor.storage().untyped()  # torch 1
 
 
 def _real(name: str, tensor: torch.Tensor) -> torch.Tensor:
