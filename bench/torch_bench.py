@@ -8,8 +8,19 @@ import torch_costs
 import torch_training
 
 SYSTEMS = ["DDP", "DDP+PowerSGD", "p2popt"]
-MEMORY_CASES = [("qinf:bits=4", False), ("qinf:bits=4", True), ("topk:k=1%", True), ("identity", True)]
-RING_CASES = [("sgd", "identity", 4), ("sgd", "powersgd:rank=4", 4), ("sgd", "maxnorm", 4), ("dgd", "identity", 6)]
+SUMS = ["identity", "powersgd:rank=4", "maxnorm", "clt"]
+MESSAGES = ["identity", "qinf:bits=4", "topk:k=1%", "sign"]
+MEMORY_CASES = [
+    *(("sgd", "complete", c) for c in [*MESSAGES, "ef14(topk:k=1%+qinf:bits=4)"]),
+    *(("sgd", "ring", c) for c in SUMS),
+    *(("sgd", "star", c) for c in MESSAGES),
+    *((method, "ring", c) for method in ("choco", "cold") for c in [*MESSAGES, "randk:k=10%"]),
+    *((method, "complete", c) for method in ("diloco", "streaming-diloco") for c in MESSAGES),
+    ("diloco:outer=(muon:beta=0.6),outer-step=1", "complete", "topk:k=27%+sign"),
+    ("sparseloco", "complete", "auto"),
+    ("noloco", "complete", "auto"),
+    ("dgd", "ring", "identity"),
+]
 SHAPING = "ip link set lo up mtu 1500 && tc qdisc add dev lo root tbf rate 50mbit burst 16kb latency 2s"
 
 
@@ -39,16 +50,18 @@ def link():
 
 
 def costs():
-    for tensors in 8, 62, 300:
+    for tensors in 8, 62, 300, 1000:
         row("step of one node", f"{tensors} tensors", torch_costs.step_time(tensors), "us", 50)
-    for method, topology, limit in ("sgd", "complete", 4), ("choco", "ring", 6), ("cold", "ring", 6):
-        for compressor, overlap in MEMORY_CASES:
-            settings = {"method": method, "topology": topology, "compressor": compressor, "granularity": "layer"}
-            vectors = torch_costs.peak_vectors(overlap, **settings)
-            row(f"peak memory, {method}, {compressor}, overlap={overlap}", "65 MB", vectors, "vectors", limit)
-    for method, compressor, limit in RING_CASES:
-        vectors = torch_costs.peak_vectors(method=method, topology="ring", compressor=compressor)
-        row(f"peak memory, {method} on a ring, {compressor}", "65 MB", vectors, "vectors", limit)
+    for method, topology, compressor in MEMORY_CASES:
+        by_layers = {"granularity": "layer"} if method in ("choco", "cold") else {}  # sgd and diloco do so themselves
+        vectors = torch_costs.peak_vectors(method=method, topology=topology, compressor=compressor, **by_layers)
+        row(
+            f"peak memory, {method}, {topology}, {compressor}",
+            "65 MB",
+            vectors,
+            "vectors",
+            4 if method == "sgd" else 6,
+        )
 
 
 PARTS = {

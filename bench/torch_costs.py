@@ -40,7 +40,7 @@ def peak_bytes():
     return 1024 * int(re.search(r"VmHWM:\s*(\d+)", Path("/proc/self/status").read_text())[1])
 
 
-def peak_vectors(overlap=True, **settings):
+def peak_vectors(**settings):
     """Return the increase of the peak memory in sizes of the model. It is the maximum over four nodes."""
     widths = range(700, 1300, 37)  # 65 MB; each layer has another shape
 
@@ -56,7 +56,7 @@ def peak_vectors(overlap=True, **settings):
         model = nn.Sequential(*map(nn.Linear, widths, widths[1:]))
         optimizer = torch.optim.SGD(model.parameters(), lr=0.01)
         alone = train(model, optimizer)
-        optimizer = p2popt.torch.Optimizer(optimizer, model, swarm, overlap=overlap)
+        optimizer = p2popt.torch.Optimizer(optimizer, model, swarm)
         together = train(model, optimizer)
         optimizer.leave()
         return (together - alone) / sum(4 * parameter.numel() for parameter in model.parameters())
