@@ -32,7 +32,7 @@ typedef struct {
     size_t k;
     p2pi_top top;
     uint32_t *index;
-    p2pi_error_memory m; /* it is U while a message is made */
+    p2pi_error_memory m; /* it is U while the support is chosen */
     p2p_view x;          /* collective execution */
     void *value;         /* k entries */
     double *mean;        /* k, collective execution */
@@ -143,6 +143,13 @@ read_support(const p2pi_codec *c, leading *w, const uint8_t *buf)
     return at == end ? P2P_OK : p2p_fail(P2P_EPROTO, "frame: %zu bytes after the support", (size_t)(end - at));
 }
 
+/* After stage 0, the memory is m + beta g. This is also its right value if the all-reduce is lost. */
+static double
+entry_of_u(const leading *w, size_t i)
+{
+    return p2p_vec_get(p2p_view_of(w->m.e), i) + (1 - w->o->beta) * p2p_vec_get(w->x, i);
+}
+
 static p2p_status
 clt_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
 {
@@ -152,7 +159,8 @@ clt_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *b
 
     (void)env;
     if (stage > 0) {
-        p2pi_gather(p2p_view_of(w->m.e), w->index, 1, picked);
+        for (size_t j = 0; j < w->k; j++)
+            p2p_vec_set(picked, j, entry_of_u(w, w->index[j]));
         return p2pi_reals_stage_write(c->real, p2p_view_of(picked), buf);
     }
     if ((st = p2pi_check_input(x)) != P2P_OK)
@@ -160,6 +168,8 @@ clt_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *b
     w->x = x;
     p2p_vec_axpy(w->m.e, 1, x);
     write_support(c, w, buf);
+    if (w->o->beta < 1)
+        p2p_vec_axpy(w->m.e, w->o->beta - 1, x);
     return P2P_OK;
 }
 
@@ -174,7 +184,7 @@ clt_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
     return p2pi_reals_stage_mean(c->real, c->shape, buf, (p2p_vec){ w->mean, w->k, P2P_F64 });
 }
 
-/* The residual is what is left of U. If the all-reduce is lost, U stays in the memory. */
+/* The residual is what is left of U. */
 static p2p_status
 clt_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
 {
@@ -183,11 +193,10 @@ clt_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
 
     (void)env;
     if (residual.data != NULL) {
-        p2p_vec_copy(residual, p2p_view_of(w->m.e));
-        p2pi_scatter_add(residual, w->index, -1, sent);
+        p2p_vec_combine(residual, 1, p2p_view_of(w->m.e), 1 - w->o->beta, w->x);
+        for (size_t j = 0; j < w->k; j++)
+            p2p_vec_set(residual, w->index[j], 0);
     }
-    if (w->o->beta < 1)
-        p2p_vec_axpy(w->m.e, w->o->beta - 1, w->x);
     p2pi_scatter_add(w->m.e, w->index, -w->o->beta, sent);
     p2p_vec_zero(y);
     for (size_t j = 0; j < w->k; j++)

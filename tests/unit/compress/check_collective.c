@@ -120,6 +120,26 @@ START_TEST(others_have_messages_only)
 }
 END_TEST
 
+/* The memory drains at the rate beta, so a whole x in it would be applied 1 / beta times. */
+START_TEST(a_lost_all_reduce_of_clt_counts_as_nothing_sent)
+{
+    const p2p_shape shape = { D, P2P_F64, NODES };
+    const p2p_env env = env_of(0);
+    const p2p_view given = { x[0], D, P2P_F64 };
+    p2p_compressor *c;
+    const char *name;
+    p2p_vec memory;
+
+    draw(P2P_F64);
+    ck_ok(p2p_compressor_new(&c, "clt:k=3,beta=0.25", &shape));
+    ck_ok(p2pi_collective_emit(c, 0, given, &env, buffers[0]));
+    ck_assert(p2p_compressor_state(c, 0, &name, &memory));
+    for (size_t i = 0; i < D; i++)
+        ck_assert_double_eq_tol(p2p_vec_get(p2p_view_of(memory), i), 0.25 * p2p_vec_get(given, i), 1e-12);
+    p2p_compressor_destroy(&c);
+}
+END_TEST
+
 START_TEST(impossible_sums_are_refused)
 {
     static const char *const specs[] = { "identity", "binary" };
@@ -419,6 +439,7 @@ collective_suite(void)
     tcase_add_loop_test(tc, all_nodes_hold_the_mean, 0, 12);
     tcase_add_loop_test(tc, others_have_messages_only, 0, 9);
     tcase_add_loop_test(tc, impossible_sums_are_refused, 0, 2);
+    tcase_add_test(tc, a_lost_all_reduce_of_clt_counts_as_nothing_sent);
     tcase_add_loop_test(tc, maxima_and_minima, 0, 2);
     tcase_add_test(tc, extremes_without_this_node_are_refused);
     tcase_add_loop_test(tc, stages_end_in_the_mean_of_what_was_sent, 0, 2 * STAGED);

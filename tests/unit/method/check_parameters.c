@@ -331,6 +331,19 @@ START_TEST(error_feedback_refuses_a_large_variance)
 }
 END_TEST
 
+START_TEST(error_feedback_refuses_a_second_one)
+{
+    static const char *const specs[] = { "ef14(topk)", "clt", "adacomp", "vgc", "powersgd:rank=1" };
+    static trial star;
+
+    trial_open(&star, "star", 3, "quadratic:dim=20", P2P_F64, 1);
+    ck_fails(trial_start(&star, "sgd:ef=yes", specs[_i]), P2P_ENOTSUP, "corrects its error too");
+    ck_ok(trial_start(&star, "sgd:ef=yes", "powersgd:rank=1,memory=none"));
+    ck_ok(trial_start(&star, "sgd:ef=yes", "sidco"));
+    trial_close(&star);
+}
+END_TEST
+
 Suite *
 parameters_suite(void)
 {
@@ -352,6 +365,7 @@ parameters_suite(void)
     tcase_add_loop_test(tc, large_compression_errors_do_not_diverge, 0, 6);
     tcase_add_loop_test(tc, fastsgd_does_not_stall_at_a_power_of_its_base, 0, 2);
     tcase_add_loop_test(tc, error_feedback_refuses_a_large_variance, 0, 4);
+    tcase_add_loop_test(tc, error_feedback_refuses_a_second_one, 0, 5);
     suite_add_tcase(suite, tc);
     return suite;
 }
