@@ -120,7 +120,7 @@ int
 p2pi_changes_alone(p2pi_machine *self)
 {
     const unsigned char *ignored = self->given.attack != NULL ? self->given.role->is_byzantine : NULL;
-    const int awaits_root = self->setup.gradient.data != NULL && self->run.needs_root;
+    const int awaits_root = p2pi_has_own_loop(self) && self->run.needs_root;
 
     if (p2pi_members_live(self->members) > 0 || self->node.near.degree == 0 || is_last_program(self))
         return 0;
