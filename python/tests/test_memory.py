@@ -65,8 +65,8 @@ def test_sgd_needs_no_tables_of_randk_and_no_whole_downlink(topology, compressor
         ("complete", "induced(topk,randk)", 3.4),
         ("star", "topk:k=1%", 3.8),
         ("ring", "clt", 3.6),
-        ("ring", "maxnorm", 3.4),
-        ("ring", "multiscale", 3.5),
+        ("ring", "maxnorm", 2.9),
+        ("ring", "multiscale", 3.0),
     ],
 )
 def test_sgd_needs_the_work_memory_of_one_layer(topology, compressor, vectors):
