@@ -59,14 +59,14 @@ def test_sgd_needs_no_tables_of_randk_and_no_whole_downlink(topology, compressor
 @pytest.mark.parametrize(
     "topology, compressor, vectors",
     [
-        ("complete", "ef14(topk:k=1%+qinf:bits=4)", 3.6),
-        ("complete", "topk:k=10%", 3.7),
-        ("complete", "fastsgd", 3.6),
-        ("complete", "induced(topk,randk)", 3.4),
-        ("star", "topk:k=1%", 3.8),
-        ("ring", "clt", 3.6),
-        ("ring", "maxnorm", 2.9),
-        ("ring", "multiscale", 3.0),
+        ("complete", "ef14(topk:k=1%+qinf:bits=4)", 3.9),
+        ("complete", "topk:k=10%", 3.9),
+        ("complete", "fastsgd", 3.9),
+        ("complete", "induced(topk,randk)", 3.6),
+        ("star", "topk:k=1%", 3.9),
+        ("ring", "clt", 3.9),
+        ("ring", "maxnorm", 3.4),
+        ("ring", "multiscale", 3.6),
     ],
 )
 def test_sgd_needs_the_work_memory_of_one_layer(topology, compressor, vectors):
@@ -78,7 +78,7 @@ def test_sgd_needs_the_work_memory_of_one_layer(topology, compressor, vectors):
                 x += update
             return peak_vectors() - before
 
-    swarm = local_swarm(3, method="sgd:step=1", compressor=compressor, topology=topology, search=False)
+    swarm = local_swarm(4, method="sgd:step=1", compressor=compressor, topology=topology, search=False)
     check_peak(node, swarm, vectors)
 
 
