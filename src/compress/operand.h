@@ -19,7 +19,7 @@ void p2pi_inherit_plan(p2pi_codec *c);
 
 /** A vector of the codec's shape, zero. Without memory it has no data. */
 p2p_vec p2pi_take_vector(const p2pi_codec *c, p2pi_arena *arena);
-/** The same as a scratch array (base/arena.h). */
+/** As p2pi_take_vector, but the vector is a scratch array (base/arena.h). */
 void p2pi_scratch_vector(const p2pi_codec *c, p2pi_arena *arena, p2p_vec *v);
 
 /** Add a state to the plan, and return it. */

@@ -143,7 +143,7 @@ read_support(const p2pi_codec *c, leading *w, const uint8_t *buf)
     return at == end ? P2P_OK : p2p_fail(P2P_EPROTO, "frame: %zu bytes after the support", (size_t)(end - at));
 }
 
-/* After stage 0, the memory is m + beta g. This is also its right value if the all-reduce is lost. */
+/* After stage 0, the memory is m + beta g. It keeps this value if the all-reduce is lost. */
 static double
 entry_of_u(const leading *w, size_t i)
 {
@@ -184,7 +184,7 @@ clt_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
     return p2pi_reals_stage_mean(c->real, c->shape, buf, (p2p_vec){ w->mean, w->k, P2P_F64 });
 }
 
-/* The residual is what is left of U. */
+/* The residual is U without the entries that were sent. */
 static p2p_status
 clt_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
 {
