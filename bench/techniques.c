@@ -1,7 +1,7 @@
 /* Each loop twice, from techniques.inc. */
 #include "techniques.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 #include "bench.h"
 
 #include <p2popt/random.h>

@@ -1,7 +1,7 @@
 /* p2popt list: what the registries hold. */
 #include "codec/compressor_class.h"
-#include "command.h"
-#include "json_output.h"
+#include "common/command.h"
+#include "common/json_output.h"
 
 #include <jansson.h>
 #include <stdio.h>

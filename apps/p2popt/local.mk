@@ -1,16 +1,8 @@
 bin_PROGRAMS += p2popt
 p2popt_SOURCES = \
-	%D%/command.c %D%/command.h \
-	%D%/data_file.c %D%/data_file.h \
 	%D%/commands.def \
-	%D%/job.c %D%/job.h \
-	%D%/json_number.h \
-	%D%/json_output.c %D%/json_output.h \
 	%D%/list_command.c \
 	%D%/main.c \
-	%D%/output_file.c %D%/output_file.h \
-	%D%/progress.c %D%/progress.h \
-	%D%/side_thread.c %D%/side_thread.h \
 	%D%/claim/claim.h \
 	%D%/claim/claim_command.c \
 	%D%/claim/claim_experiment.c %D%/claim/claim_experiment.h \
@@ -25,9 +17,21 @@ p2popt_SOURCES = \
 	%D%/codec/compress_vector.c %D%/codec/compress_vector.h \
 	%D%/codec/compressor_class.c %D%/codec/compressor_class.h \
 	%D%/codec/frame_file.c %D%/codec/frame_file.h \
+	%D%/common/command.c %D%/common/command.h \
+	%D%/common/data_file.c %D%/common/data_file.h \
+	%D%/common/job.c %D%/common/job.h \
+	%D%/common/json_number.h \
+	%D%/common/json_output.c %D%/common/json_output.h \
+	%D%/common/method_choice.c %D%/common/method_choice.h \
+	%D%/common/output_file.c %D%/common/output_file.h \
+	%D%/common/progress.c %D%/common/progress.h \
+	%D%/common/saving_arguments.c %D%/common/saving_arguments.h \
+	%D%/common/side_thread.c %D%/common/side_thread.h \
+	%D%/common/swarm_arguments.c %D%/common/swarm_arguments.h \
+	%D%/common/swarm_part.c %D%/common/swarm_part.h \
+	%D%/graph/topology_attackers.c %D%/graph/topology_attackers.h \
 	%D%/graph/topology_command.c \
 	%D%/graph/topology_draw.c %D%/graph/topology_draw.h \
-	%D%/graph/topology_attackers.c %D%/graph/topology_attackers.h \
 	%D%/model/model_file.h %D%/model/model_reader.c %D%/model/model_writer.c \
 	%D%/model/predict_command.c \
 	%D%/model/predictions.c %D%/model/predictions.h \
@@ -49,7 +53,6 @@ p2popt_SOURCES = \
 	%D%/operate/status_page.c %D%/operate/status_page.h \
 	%D%/optima/equilibrium.c %D%/optima/equilibrium.h \
 	%D%/optima/known_optimum.c %D%/optima/known_optimum.h \
-	%D%/optima/losses.c %D%/optima/losses.h \
 	%D%/optima/objective.c %D%/optima/objective.h \
 	%D%/optima/optimum.c %D%/optima/optimum.h \
 	%D%/optima/proximal_optimum.c %D%/optima/proximal_optimum.h \
@@ -59,20 +62,12 @@ p2popt_SOURCES = \
 	%D%/plot/curve_set.c %D%/plot/curve_set.h \
 	%D%/plot/plot.c %D%/plot/plot.h \
 	%D%/plot/plot_command.c \
-	%D%/web/dashboard.c %D%/web/dashboard.h \
-	%D%/web/event_stream.c %D%/web/event_stream.h \
-	%D%/web/http_server.c %D%/web/http_server.h \
-	%D%/web/swarm_poll.c %D%/web/swarm_poll.h \
-	%D%/web/swarm_view.c %D%/web/swarm_view.h \
-	%D%/web/web_access.c %D%/web/web_access.h \
-	%D%/web/web_files.c %D%/web/web_files.h \
-	%D%/web/web_page.c %D%/web/web_page.h \
 	%D%/run/failed_sites.c %D%/run/failed_sites.h \
+	%D%/run/failure_reasons.c %D%/run/failure_reasons.h \
 	%D%/run/folder_lock.c %D%/run/folder_lock.h \
 	%D%/run/fork_server.c %D%/run/fork_server.h \
 	%D%/run/iterates.c %D%/run/iterates.h \
 	%D%/run/local_swarm.c %D%/run/local_swarm.h \
-	%D%/run/method_choice.c %D%/run/method_choice.h \
 	%D%/run/monitor.c %D%/run/monitor.h \
 	%D%/run/progress_line.c %D%/run/progress_line.h \
 	%D%/run/report_pipe.c %D%/run/report_pipe.h \
@@ -80,10 +75,7 @@ p2popt_SOURCES = \
 	%D%/run/run_plan.c %D%/run/run_plan.h \
 	%D%/run/run_profile.c %D%/run/run_profile.h \
 	%D%/run/run_results.c %D%/run/run_results.h \
-	%D%/run/saving_arguments.c %D%/run/saving_arguments.h \
 	%D%/run/slow_run.c %D%/run/slow_run.h \
-	%D%/run/swarm_arguments.c %D%/run/swarm_arguments.h \
-	%D%/run/swarm_part.c %D%/run/swarm_part.h \
 	%D%/run/tolerated_nodes.c %D%/run/tolerated_nodes.h \
 	%D%/study/gof_command.c \
 	%D%/study/gof_domain.c %D%/study/gof_domain.h \
@@ -112,7 +104,15 @@ p2popt_SOURCES = \
 	%D%/tune/tune_report.c %D%/tune/tune_report.h \
 	%D%/tune/tune_request.c %D%/tune/tune_request.h \
 	%D%/tune/tune_trial.c %D%/tune/tune_trial.h \
-	%D%/tune/tuner.c %D%/tune/tuner.h
+	%D%/tune/tuner.c %D%/tune/tuner.h \
+	%D%/web/dashboard.c %D%/web/dashboard.h \
+	%D%/web/event_stream.c %D%/web/event_stream.h \
+	%D%/web/http_server.c %D%/web/http_server.h \
+	%D%/web/swarm_poll.c %D%/web/swarm_poll.h \
+	%D%/web/swarm_view.c %D%/web/swarm_view.h \
+	%D%/web/web_access.c %D%/web/web_access.h \
+	%D%/web/web_files.c %D%/web/web_files.h \
+	%D%/web/web_page.c %D%/web/web_page.h
 # Of the library, the tool sees the installed headers only.
 p2popt_CPPFLAGS = -I$(top_srcdir)/include -I$(top_srcdir)/apps/p2popt
 p2popt_CFLAGS = $(P2P_CFLAGS) $(BLAS_CFLAGS) $(SODIUM_CFLAGS) $(JANSSON_CFLAGS) $(CZMQ_CFLAGS) $(ZMQ_CFLAGS) $(LAPACKE_CFLAGS) $(MICROHTTPD_CFLAGS)

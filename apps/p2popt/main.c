@@ -1,8 +1,8 @@
 /* p2popt: picks the subcommand. */
-#include "command.h"
+#include "common/command.h"
 
+#include "common/data_file.h"
 #include "config.h"
-#include "data_file.h"
 #include "run/fork_server.h"
 
 #include <cblas.h>

@@ -23,7 +23,7 @@ typedef struct p2p_aggregator p2p_aggregator;
  *              p2popt-aggregators(7) has them all.
  * @param count most neighbours' vectors that apply will be given; 0 is allowed.
  * @param dim   entries of every vector, at least 1.
- * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the sentence lists what is allowed, or says how many vectors the rule
+ * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the message lists what is allowed, or says how many vectors the rule
  *         needs for its f and what its breakdown point is); P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_aggregator_new(p2p_aggregator **out, const char *spec, size_t count, size_t dim,

@@ -66,7 +66,7 @@ typedef struct p2p_compressor p2p_compressor;
  * Open a compressor.
  *
  * @param spec "topk:k=1%", "qinf:bits=2", "topk:k=1%+qinf:bits=4", "scaled(randk:k=10%)", "ef14(sign)", ...
- * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the sentence lists what is allowed); P2P_ENOMEM.
+ * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the message lists what is allowed); P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_compressor_new(p2p_compressor **out, const char *spec, const p2p_shape *shape);
 P2P_API void p2p_compressor_destroy(p2p_compressor **self);
@@ -105,7 +105,7 @@ P2P_API double p2p_compressor_nominal_bits(const p2p_compressor *self, const uin
  * @param x   dim entries of the shape's type; every entry finite.
  * @param env seed, this node's number, round, slot, scale.
  * @param buf cap bytes, at least p2p_compressor_bound(self); must not overlap x.
- * @return P2P_OK; P2P_EINVAL x does not fit, is not finite (the sentence has the first index), has a norm beyond the
+ * @return P2P_OK; P2P_EINVAL x does not fit, is not finite (the message has the first index), has a norm beyond the
  *         wire format of reals, or env->scale is not positive where it is used; P2P_ENOSPC.
  * Cost: O(dim), no allocation. Same env, same bytes, on any machine.
  */

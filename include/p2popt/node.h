@@ -60,7 +60,7 @@ typedef enum {
     P2P_END_ROUNDS,    /* the agreed number of rounds */
     P2P_END_TOLERANCE, /* a bound has met the tolerance; the solution is the checked mean of the iterates */
     P2P_END_STOPPED,   /* a node was asked to stop, and all stopped after the same round */
-    P2P_END_FAILED,    /* see the status and the sentence */
+    P2P_END_FAILED,    /* see the status and the message */
     P2P_END_LEFT       /* p2p_node_leave: this node has ended, and the others continue */
 } p2p_end;
 
@@ -263,7 +263,7 @@ P2P_API p2p_status p2p_byzantine_nodes(const char *text, size_t nodes, unsigned 
  * Make a node: check everything, read its data, build the method, bind the socket.
  *
  * It calls no callback. The endpoint selects the transport: tcp://HOST:PORT or ipc://PATH.
- * @return P2P_OK; P2P_EINVAL, P2P_EPARSE, P2P_ENOTSUP (the sentence names the value and what is allowed); P2P_EIO
+ * @return P2P_OK; P2P_EINVAL, P2P_EPARSE, P2P_ENOTSUP (the message names the value and what is allowed); P2P_EIO
  *         (data, address in use); P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_new(p2p_node **out, const p2p_node_config *config);
@@ -527,7 +527,7 @@ typedef struct {
  * @param links      of "sim"; NULL: those of the spec.
  * @param problem_of gives each node its problem, which the node then owns; NULL: the swarm's problem and data.
  * @param stop       set to not 0 (signal handler, other thread) to end the run as p2p_node_stop does; may be NULL.
- * @return P2P_OK if every node came to an orderly end; else the first failure, with "node N: " before its sentence.
+ * @return P2P_OK if every node came to an orderly end; else the first failure, with "node N: " before its message.
  */
 P2P_API p2p_status p2p_swarm_run(const p2p_node_config *config, const char *transport, const p2p_sim_links *links,
                                  p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out),

@@ -1,4 +1,4 @@
-/* Status codes, the sentence behind them, and the export mark. */
+/* Status codes, the message behind them, and the export mark. */
 #ifndef P2POPT_STATUS_H
 #define P2POPT_STATUS_H
 
@@ -39,14 +39,14 @@ typedef enum {
 P2P_API const char *p2p_status_text(p2p_status status);
 
 /**
- * The sentence of this thread's last failure: which value, where, and what would have been allowed.
+ * The message of this thread's last failure: which value, where, and what would have been allowed.
  *
  * Owned by the library, valid until the next failure on this thread; "" if none. Never NULL.
  */
 P2P_API const char *p2p_last_error(void);
 
 /**
- * Record a failure's sentence and return its status: for callbacks and user-defined members.
+ * Record a failure's message and return its status: for callbacks and user-defined members.
  *
  * @param status what to return; not P2P_OK.
  * @param format printf format of one line without a newline; longer than 1023 bytes is cut.

@@ -62,7 +62,7 @@ enum { P2P_TOPOLOGY_NODES_MAX = 1 << 24, P2P_TOPOLOGY_EDGES_MAX = 1 << 27 };
  *               file of the topology. NULL or "auto": metropolis, unless that file marks its weights as W.
  * @param nodes  number of nodes; 0 takes it from the spec or the file; a contradiction is an error.
  * @param seed   of random graphs (stream P2P_STREAM_TOPOLOGY). The same graph on every machine.
- * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the sentence names the value, for files file:line; a graph that is not
+ * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the message names the value, for files file:line; a graph that is not
  *         connected names a node of the second component; a matrix that is not symmetric or not doubly stochastic
  *         to 1e-12 names the row); P2P_ENOMEM; P2P_EIO.
  */
@@ -83,7 +83,7 @@ P2P_API p2p_status p2p_topology_read(p2p_topology **out, const char *path, const
  *
  * @param edges   2 * count node numbers; each undirected edge in either direction; no loops.
  * @param weights count values w_ij, or NULL for Metropolis weights.
- * @return P2P_OK; P2P_EINVAL (the sentence has the edge's index, or the row); P2P_ENOMEM.
+ * @return P2P_OK; P2P_EINVAL (the message has the edge's index, or the row); P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_topology_from_edges(p2p_topology **out, size_t nodes, size_t count, const uint32_t *edges,
                                            const double *weights);
@@ -92,7 +92,7 @@ P2P_API p2p_status p2p_topology_from_edges(p2p_topology **out, size_t nodes, siz
  * Build a directed graph, for methods that push: node i gives 1 / (1 + out-degree) of what it holds to each receiver.
  *
  * @param arcs 2 * count node numbers (from, to); no loops; one that is given twice counts once.
- * @return P2P_OK; P2P_EINVAL (the sentence has the arc's index, or two nodes without a way from one to the other);
+ * @return P2P_OK; P2P_EINVAL (the message has the arc's index, or two nodes without a way from one to the other);
  *         P2P_ENOMEM.
  * Source: Assran, Loizou, Ballas, Rabbat, ICML 2019, arXiv:1811.10792.
  */

@@ -28,7 +28,7 @@ size_t p2pi_chain_attackers(const p2pi_chain_member *member, size_t refused);
 /** Rows behind a member. */
 size_t p2pi_chain_outputs(const p2pi_chain_member *member, size_t rows);
 
-/** Whether every member can work on what reaches it; returns status, with the sentence, if one cannot. */
+/** Whether every member can work on what reaches it; returns status, with the message, if one cannot. */
 p2p_status p2pi_chain_check(const p2pi_chain *chain, p2p_status status, size_t rows, int own, size_t refused);
 
 #endif

@@ -1,7 +1,7 @@
 #include "aggregate/columns.h"
 
-#include "base/clones.h"
-#include "base/sum.h"
+#include "base/numeric/clones.h"
+#include "base/numeric/sum.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "aggregate/paired_columns.h"
 
 #include "aggregate/sorted_columns.h"
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 
 #include <string.h>
 

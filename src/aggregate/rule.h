@@ -54,7 +54,7 @@ typedef struct {
     unsigned matrices;       /* of rows x rows numbers in scratch->pair, after the matrix of pairs */
     unsigned least_f, least; /* least number of rows: least_f * f + least */
     const char *breakdown;   /* breakdown point, for the error message */
-    /** Whether the member can work on so many rows, beside the minimum; NULL: always. Sets the sentence if not. */
+    /** Whether the member can work on so many rows, beside the minimum; NULL: always. Sets the message if not. */
     int (*check)(size_t rows, size_t attackers);
     /**
      * Fills the first matrix of scratch->pair before apply or mix is called (paired_columns.h); NULL: nothing. All

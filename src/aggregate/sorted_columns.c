@@ -1,6 +1,6 @@
 #include "aggregate/sorted_columns.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 
 #include <math.h>
 #include <string.h>

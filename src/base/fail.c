@@ -1,4 +1,4 @@
-/* Status texts and the sentence of a thread's last failure. */
+/* Status texts and the message of a thread's last failure. */
 #include "base/fail.h"
 
 #include "base/decimal.h"
@@ -6,10 +6,10 @@
 
 #include <stdarg.h>
 
-enum { SENTENCE_MAX = 1024 };
+enum { MESSAGE_MAX = 1024 };
 
-static _Thread_local char sentence[SENTENCE_MAX];
-static _Thread_local int stale; /* the sentence is older than the last callback */
+static _Thread_local char message[MESSAGE_MAX];
+static _Thread_local int stale; /* the message is older than the last callback */
 
 const char *
 p2p_status_text(p2p_status status)
@@ -27,25 +27,25 @@ p2p_status_text(p2p_status status)
 const char *
 p2p_last_error(void)
 {
-    return sentence;
+    return message;
 }
 
-/* Values in a sentence come from files and peers: one line, and nothing that a terminal would obey. */
+/* Values in a message come from files and peers: one line, and nothing that a terminal would obey. */
 static void
-keep(const char line[SENTENCE_MAX])
+keep(const char line[MESSAGE_MAX])
 {
     size_t i;
 
     for (i = 0; line[i] != '\0'; i++)
-        sentence[i] = (char)((unsigned char)line[i] < ' ' || line[i] == 0x7f ? '?' : line[i]);
-    sentence[i] = '\0';
+        message[i] = (char)((unsigned char)line[i] < ' ' || line[i] == 0x7f ? '?' : line[i]);
+    message[i] = '\0';
     stale = 0;
 }
 
 p2p_status
 p2p_fail(p2p_status status, const char *format, ...)
 {
-    char line[SENTENCE_MAX];
+    char line[MESSAGE_MAX];
     va_list args;
 
     va_start(args, format);
@@ -58,13 +58,13 @@ p2p_fail(p2p_status status, const char *format, ...)
 p2p_status
 p2pi_fail_context(p2p_status status, const char *format, ...)
 {
-    char line[SENTENCE_MAX];
+    char line[MESSAGE_MAX];
     va_list args;
 
     va_start(args, format);
     p2pi_vprint(line, sizeof line, format, args);
     va_end(args);
-    p2pi_text_append(line, sizeof line, ": %s", sentence);
+    p2pi_text_append(line, sizeof line, ": %s", message);
     keep(line);
     return status;
 }

@@ -5,13 +5,13 @@
 #include <p2popt/status.h>
 #include <stddef.h>
 
-/** Put "prefix: " before this thread's last sentence, and return status. */
+/** Put "prefix: " before this thread's last message, and return status. */
 p2p_status p2pi_fail_context(p2p_status status, const char *format, ...) P2P_PRINTF(2, 3);
 
-/** P2P_ENOMEM with the sentence "WHAT: no memory for N bytes". */
+/** P2P_ENOMEM with the message "WHAT: no memory for N bytes". */
 p2p_status p2pi_fail_memory(const char *what, size_t bytes);
 
-/** Call a function of the program that returns a status. If it fails without p2p_fail, the sentence says so. */
+/** Call a function of the program that returns a status. If it fails without p2p_fail, the message says so. */
 #define P2PI_CALLBACK(call) (p2pi_callback_begin(), p2pi_callback_end(call))
 void p2pi_callback_begin(void);
 p2p_status p2pi_callback_end(p2p_status status);

@@ -2,7 +2,7 @@
 #ifndef P2PI_HOST_H
 #define P2PI_HOST_H
 
-#include "base/flush.h"
+#include "base/numeric/flush.h"
 
 #include <p2popt/status.h>
 #include <pthread.h>

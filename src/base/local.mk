@@ -2,38 +2,38 @@ libcore_la_SOURCES += \
 	%D%/arena.c %D%/arena.h \
 	%D%/array.c \
 	%D%/clock.c %D%/clock.h \
-	%D%/clones.h \
 	%D%/cursor.h \
 	%D%/decimal.c %D%/decimal.h \
 	%D%/fail.c %D%/fail.h \
 	%D%/file.c %D%/file.h \
-	%D%/flush.c %D%/flush.h \
 	%D%/grow.h \
 	%D%/host.h \
 	%D%/locate.c \
 	%D%/long_memory.h \
-	%D%/prefetch.h \
 	%D%/npy.c %D%/npy.h %D%/npy_entry.c \
 	%D%/option_value.c %D%/option_value.h \
 	%D%/sized.c %D%/sized.h \
 	%D%/span.c %D%/span.h \
 	%D%/spec.c %D%/spec.h \
-	%D%/sum.h \
-	%D%/symmetric.c %D%/symmetric.h \
 	%D%/suggestion.c \
 	%D%/text.c %D%/text.h \
 	%D%/token.h \
 	%D%/traces.c %D%/traces.h \
 	%D%/utf8.c %D%/utf8.h \
-	%D%/version.c
+	%D%/version.c \
+	%D%/numeric/clones.h \
+	%D%/numeric/flush.c %D%/numeric/flush.h \
+	%D%/numeric/prefetch.h \
+	%D%/numeric/sum.h \
+	%D%/numeric/symmetric.c %D%/numeric/symmetric.h
 
 # Kernels of all modules: they want the vectoriser. Automake puts CFLAGS last, so -O3 must take the place of its -O2.
 noinst_LTLIBRARIES += libkernels.la
 libkernels_la_SOURCES = \
-	%D%/lanczos.c %D%/lanczos.h \
-	%D%/processor.h %D%/philox.c %D%/philox.h %D%/philox_x86.c %D%/philox_lanes.inc \
-	%D%/entrywise.c %D%/random.c \
-	%D%/vector.c %D%/vector_entry.h %D%/vector_kernels.inc
+	%D%/numeric/entrywise.c %D%/numeric/random.c \
+	%D%/numeric/lanczos.c %D%/numeric/lanczos.h \
+	%D%/numeric/processor.h %D%/numeric/philox.c %D%/numeric/philox.h %D%/numeric/philox_x86.c %D%/numeric/philox_lanes.inc \
+	%D%/numeric/vector.c %D%/numeric/vector_entry.h %D%/numeric/vector_kernels.inc
 # No errno of a square root: it is one instruction, the same value.
 libkernels_la_CFLAGS = $(AM_CFLAGS) -fno-math-errno
 $(libkernels_la_OBJECTS): CFLAGS := $(CFLAGS:-O2=-O3)

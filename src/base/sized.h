@@ -11,7 +11,7 @@
 /**
  * Copy a struct of the program into `own`, which has `size` bytes. Members that the program lacks become 0.
  *
- * @param what  name of the struct in the sentence.
+ * @param what  name of the struct in the message.
  * @param least minimum size.
  * @return P2P_OK; P2P_EINVAL: an impossible size; P2P_ENOTSUP: a member that the library lacks is not 0.
  */

@@ -1,7 +1,7 @@
 #include "collective/gossip_kernels.h"
 
-#include "base/clones.h"
-#include "base/prefetch.h"
+#include "base/numeric/clones.h"
+#include "base/numeric/prefetch.h"
 
 #include <math.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 #include "collective/layered_hop.h"
 
-#include "compress/around/layers.h"
 #include "compress/collective.h"
+#include "compress/wrappers/layers.h"
 
 int
 p2pi_hop_is_layered(const p2pi_hop *self)

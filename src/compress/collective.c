@@ -1,6 +1,6 @@
 #include "compress/collective.h"
 
-#include "base/flush.h"
+#include "base/numeric/flush.h"
 #include "compress/frames/stage_fields.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline.h"

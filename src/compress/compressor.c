@@ -1,8 +1,8 @@
-/* The public door: checks that every compressor needs, made once, around a codec in an arena. */
+/* The public functions: checks that every compressor needs, made once, around a codec in an arena. */
 #include <p2popt/compressor.h>
 
 #include "base/fail.h"
-#include "base/flush.h"
+#include "base/numeric/flush.h"
 #include "base/spec.h"
 #include "compress/collective.h"
 #include "compress/operand.h"
@@ -118,7 +118,7 @@ p2p_compressor_bound(const p2p_compressor *self)
 int
 p2p_compressor_state(const p2p_compressor *self, size_t index, const char **name, p2p_vec *value)
 {
-    const p2pi_plan *plan = &self->codec->plan;
+    const p2pi_layout *plan = &self->codec->plan;
 
     if (index >= plan->states)
         return 0;

@@ -247,7 +247,7 @@ plan_scheme(p2pi_codec *c, p2pi_arena *arena)
     const p2pi_compressor_vt *member = c->part[0].member;
 
     c->real = p2pi_choice_real(&c->part[0], c->shape.type);
-    c->plan = (p2pi_plan){ .stages = 1, .constants = P2PI_NO_CONSTANTS, .moment = NAN, .gain = NAN };
+    c->plan = (p2pi_layout){ .stages = 1, .constants = P2PI_NO_CONSTANTS, .moment = NAN, .gain = NAN };
     c->work = p2pi_arena_take(arena, member->work);
     return c->work != NULL ? member->plan(c, arena) : P2P_ENOMEM;
 }

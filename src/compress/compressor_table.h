@@ -63,7 +63,7 @@ typedef struct {
     /* E||C||^2 <= moment <E C, x> and <E C, x> >= gain ||x||^2: then a C is contractive with
      * delta = (2 a - a^2 moment) gain, best at a = 1/moment. NaN: not known. */
     double moment, gain;
-} p2pi_plan;
+} p2pi_layout;
 
 /** No traits, and NaN for every constant. Codecs and parts of pipelines start with these. */
 #define P2PI_NO_CONSTANTS                                                                                            \
@@ -185,7 +185,7 @@ struct p2pi_codec {
     unsigned comp;  /* random streams of parts are numbered from here */
     p2pi_real real; /* wire format of a scheme's reals: option vt */
     int absorbed;   /* the last collective stage has been accepted */
-    p2pi_plan plan;
+    p2pi_layout plan;
     void *work;            /* the scheme's own, from the arena */
     const double *weights; /* of the entries, for the next message; NULL: equal weights */
     p2pi_echo *echo;       /* of the current message; NULL: it is not wanted */

@@ -93,29 +93,26 @@ libcore_la_SOURCES += \
 
 # Schemes around other compressors.
 libcore_la_SOURCES += \
-	%D%/around/feedback.c \
-	%D%/around/induced.c \
-	%D%/around/layer_choices.c %D%/around/layer_choices.h \
-	%D%/around/layers.c %D%/around/layers.h %D%/around/layer_table.c %D%/around/layer_table.h \
-	%D%/around/lhc.c %D%/around/lhc.h %D%/around/lhc_cells.c %D%/around/lhc_collective.c \
-	%D%/around/multipass.c \
-	%D%/around/peeling.c %D%/around/peeling.h \
-	%D%/around/scaled.c
+	%D%/wrappers/feedback.c \
+	%D%/wrappers/induced.c \
+	%D%/wrappers/layer_choices.c %D%/wrappers/layer_choices.h \
+	%D%/wrappers/layers.c %D%/wrappers/layers.h %D%/wrappers/layer_table.c %D%/wrappers/layer_table.h \
+	%D%/wrappers/lhc.c %D%/wrappers/lhc.h %D%/wrappers/lhc_cells.c %D%/wrappers/lhc_collective.c \
+	%D%/wrappers/multipass.c \
+	%D%/wrappers/peeling.c %D%/wrappers/peeling.h \
+	%D%/wrappers/scaled.c
 
 # Loops over every entry.
 libkernels_la_SOURCES += \
 	%D%/coding/huffman_groups.c %D%/coding/huffman_groups.h %D%/coding/huffman_lanes.c \
 	%D%/coding/huffman_x86.c %D%/coding/huffman_x86.h \
 	%D%/coding/rice_lists.c %D%/coding/rice_lists.h \
-	%D%/linear/hdc.c \
-	%D%/quantisers/max_norm_codes.c \
 	%D%/kernels/bit_counts.c %D%/kernels/bit_counts.h \
 	%D%/kernels/byte_symbols.c %D%/kernels/byte_symbols.h \
 	%D%/kernels/compress_kernels.c %D%/kernels/compress_kernels.h %D%/kernels/compress_kernels.inc \
-	%D%/kernels/symbol_kernels.inc \
+	%D%/kernels/exponent_kernels.inc \
 	%D%/kernels/fixed_width.c %D%/kernels/fixed_width.h \
 	%D%/kernels/float_kernels.c %D%/kernels/float_kernels.h %D%/kernels/float_kernels.inc \
-	%D%/kernels/exponent_kernels.inc \
 	%D%/kernels/hadamard.c %D%/kernels/hadamard.h \
 	%D%/kernels/halves.c %D%/kernels/halves.h \
 	%D%/kernels/outer_product.c %D%/kernels/outer_product.h %D%/kernels/outer_product.inc \
@@ -123,7 +120,10 @@ libkernels_la_SOURCES += \
 	%D%/kernels/real_lists.c %D%/kernels/reals.c %D%/kernels/reals.h \
 	%D%/kernels/support.c %D%/kernels/support.h \
 	%D%/kernels/survey.c %D%/kernels/survey.h %D%/kernels/survey.inc \
+	%D%/kernels/symbol_kernels.inc \
 	%D%/kernels/top_collect.c %D%/kernels/top_collect.h %D%/kernels/top_collect.inc \
 	%D%/kernels/top_collect_x86.c \
 	%D%/kernels/top_selection.c %D%/kernels/top_selection.h \
-	%D%/kernels/wide_sums.c %D%/kernels/wide_sums.h
+	%D%/kernels/wide_sums.c %D%/kernels/wide_sums.h \
+	%D%/linear/hdc.c \
+	%D%/quantisers/max_norm_codes.c

@@ -4,11 +4,11 @@
  */
 #include "compress/measured_error.h"
 
-#include "base/flush.h"
+#include "base/numeric/flush.h"
 #include "base/spec.h"
-#include "compress/around/layers.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/operand.h"
+#include "compress/wrappers/layers.h"
 
 #include <math.h>
 #include <p2popt/random.h>

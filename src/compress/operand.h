@@ -32,7 +32,7 @@ p2p_status p2pi_check_input(p2p_view x);
 /** y = x without denormals and -0. P2P_EINVAL: an entry is not finite. */
 p2p_status p2pi_clean_input(p2p_view x, p2p_vec y);
 
-/** P2P_EPROTO with the sentence "message: WHAT". */
+/** P2P_EPROTO with the message "message: WHAT". */
 p2p_status p2pi_refuse_message(const char *what);
 
 /** The head of the scheme's frames. */

@@ -36,7 +36,7 @@ p2p_status p2pi_classes_signs(const p2pi_classes *self, double *scale, double *s
  */
 p2p_status p2pi_classes_numbers(const p2pi_classes *self, size_t *count, double *scale, double *shift);
 
-/** Append a sentence about these mappings, if they change the labels. */
+/** Append a message about these mappings, if they change the labels. */
 void p2pi_classes_notice(const p2pi_classes *self, const p2p_column *label, char *text, size_t cap);
 
 #endif

@@ -1,4 +1,4 @@
-/* A file is read twice. The census finds the schema and the shards. The second pass stores the rows of one shard. */
+/* A file is read twice. The scan finds the schema and the shards. The second pass stores the rows of one shard. */
 #include "data/data_read.h"
 
 #include "base/fail.h"
@@ -15,7 +15,7 @@ static const p2p_shard all_rows = { sizeof(p2p_shard), 1, 0, NULL };
 /* ---- the second pass */
 
 typedef struct {
-    p2pi_census *census;
+    p2pi_scan *scan;
     p2pi_features *features;
     p2p_data *data;
     p2pi_data_arrays storage;
@@ -24,7 +24,7 @@ typedef struct {
 } filling;
 
 static p2p_status
-changed(const p2pi_census *s)
+changed(const p2pi_scan *s)
 {
     return p2p_fail(P2P_EIO, "%s: changed while it was read", s->origin.input.path);
 }
@@ -48,11 +48,11 @@ static p2p_status
 fill_row(void *user, const p2pi_record *record)
 {
     filling *f = user;
-    const p2pi_census *s = f->census;
+    const p2pi_scan *s = f->scan;
     const p2pi_record row = p2pi_features_of(f->features, record);
     const size_t j = f->seen++;
 
-    if (j >= s->rows) /* appended after the census */
+    if (j >= s->rows) /* appended after the scan */
         return P2P_OK;
     if (memcmp(&row.label, &s->labels[j], sizeof row.label) != 0 || row.count != s->counts[j] ||
         (row.count > 0 && row.columns[row.count - 1] >= f->data->rows.cols))
@@ -64,10 +64,11 @@ fill_row(void *user, const p2pi_record *record)
 }
 
 static p2p_status
-make_space(filling *f, size_t cols, const p2pi_deal *deal, size_t rank)
+make_space(filling *f, size_t cols, const p2pi_partition *partition, size_t rank)
 {
-    const p2pi_census *s = f->census;
-    const size_t *mine = deal->order + deal->cut[rank], rows = deal->cut[rank + 1] - deal->cut[rank];
+    const p2pi_scan *s = f->scan;
+    const size_t *mine = partition->order + partition->cut[rank],
+                 rows = partition->cut[rank + 1] - partition->cut[rank];
     const int dense = (double)s->entries > 0.4 * (double)s->rows * (double)cols;
     size_t entries = 0;
     p2p_status st;
@@ -86,57 +87,56 @@ make_space(filling *f, size_t cols, const p2pi_deal *deal, size_t rank)
 }
 
 static p2pi_sites
-sites_of(const p2pi_census *s, const char *column)
+sites_of(const p2pi_scan *s, const char *column)
 {
     return (p2pi_sites){ column, s->site_count, s->site_names, s->sites };
 }
 
 static p2p_status
-fill(filling *f, const p2p_schema *schema, const p2pi_deal *deal, size_t rank, const p2pi_sites *sites)
+fill(filling *f, const p2p_schema *schema, const p2pi_partition *partition, size_t rank, const p2pi_sites *sites)
 {
     p2p_status st;
 
-    if ((st = make_space(f, schema->features, deal, rank)) != P2P_OK ||
+    if ((st = make_space(f, schema->features, partition, rank)) != P2P_OK ||
         (st = p2pi_data_describe(f->data, schema)) != P2P_OK ||
-        (st = p2pi_data_keep_sites(f->data, sites, f->census->rows)) != P2P_OK ||
-        (st = p2pi_deal_place(deal, rank, f->data)) != P2P_OK ||
-        (st = p2pi_census_read(f->census, fill_row, f)) != P2P_OK)
+        (st = p2pi_data_keep_sites(f->data, sites, f->scan->rows)) != P2P_OK ||
+        (st = p2pi_partition_place(partition, rank, f->data)) != P2P_OK ||
+        (st = p2pi_scan_read(f->scan, fill_row, f)) != P2P_OK)
         return st;
-    if (f->seen < f->census->rows)
-        return changed(f->census);
+    if (f->seen < f->scan->rows)
+        return changed(f->scan);
     p2pi_ranges_end(&f->data->whole->ranges);
-    p2pi_data_summarise(f->data, f->census);
+    p2pi_data_summarise(f->data, f->scan);
     return P2P_OK;
 }
 
 /* column: that of the shard rule, or "". */
 static p2p_status
-read_rows(p2p_data **out, p2pi_census *s, const p2p_schema *schema, const p2p_shard *shard, const char *column)
+read_rows(p2p_data **out, p2pi_scan *s, const p2p_schema *schema, const p2p_shard *shard, const char *column)
 {
     const p2pi_classes classes = p2pi_classes_of(schema->classes, schema->class_count);
     const p2pi_deck deck = { s->rows, s->labels, &classes, sites_of(s, column) };
-    filling f = { .census = s };
-    p2pi_deal deal;
+    filling f = { .scan = s };
+    p2pi_partition partition;
     p2p_status st = p2pi_features_new(&f.features, s, schema);
 
     if (st != P2P_OK)
         return st;
     for (size_t j = 0; j < s->rows; j++)
         s->labels[j] = p2pi_features_label(f.features, s->labels[j]);
-    if ((st = p2pi_deal_make(&deal, shard->rule, shard->nodes, &deck)) != P2P_OK)
+    if ((st = p2pi_partition_make(&partition, shard->rule, shard->nodes, &deck)) != P2P_OK)
         return p2pi_fail_context(st, "%s", s->origin.input.path);
     p2pi_pass_begin(s->origin.input.path, 2);
-    if ((st = fill(&f, schema, &deal, shard->rank, &deck.sites)) != P2P_OK)
+    if ((st = fill(&f, schema, &partition, shard->rank, &deck.sites)) != P2P_OK)
         p2p_data_destroy(&f.data);
     p2pi_pass_end();
-    p2pi_deal_clear(&deal);
+    p2pi_partition_clear(&partition);
     *out = f.data;
     return st;
 }
 
 static p2p_status
-read_by_profile(p2p_data **out, p2pi_census *s, const p2pi_profile *profile, const p2p_shard *shard,
-                const char *column)
+read_by_profile(p2p_data **out, p2pi_scan *s, const p2pi_profile *profile, const p2p_shard *shard, const char *column)
 {
     p2p_schema schema;
     const p2p_status st = p2pi_profile_schema(profile, s->arena, &schema);
@@ -149,7 +149,7 @@ read_by_profile(p2p_data **out, p2pi_census *s, const p2pi_profile *profile, con
 
 /* The levels of a column are sent to other sites. They must not be the names of patients. */
 static p2p_status
-check_site(const p2pi_census *s, const p2pi_shard_rule *rule)
+check_site(const p2pi_scan *s, const p2pi_shard_rule *rule)
 {
     const p2pi_profile *p = &s->profile;
     const size_t kept = s->rows - (size_t)p->held_out;
@@ -162,7 +162,7 @@ check_site(const p2pi_census *s, const p2pi_shard_rule *rule)
     if (rule->features > 0 && rule->features < p->width)
         return p2p_fail(P2P_EINVAL, "has %zu features: expected at most %zu, as in the shard rule", p->width,
                         rule->features);
-    if (rule->features > 0 && p2pi_census_is_table(s) && rule->features != p->count - 1)
+    if (rule->features > 0 && p2pi_scan_is_table(s) && rule->features != p->count - 1)
         return p2p_fail(P2P_EINVAL, "has %zu columns of features: expected %zu, as in the shard rule", p->count - 1,
                         rule->features);
     for (size_t i = 0; i < p->count; i++)
@@ -175,17 +175,17 @@ check_site(const p2pi_census *s, const p2pi_shard_rule *rule)
 }
 
 p2p_status
-p2pi_site_census(p2pi_census **out, const char *path, const p2pi_shard_rule *rule)
+p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule)
 {
-    p2p_status st = p2pi_census_new(out, path, "", NULL);
+    p2p_status st = p2pi_scan_new(out, path, "", NULL);
 
     if (st != P2P_OK)
         return st;
-    (*out)->profile.held_out = p2pi_deal_held_out(rule->validation, (*out)->rows);
+    (*out)->profile.held_out = p2pi_partition_held_out(rule->validation, (*out)->rows);
     if ((st = check_site(*out, rule)) != P2P_OK) {
         p2pi_fail_context(st, "%s", (*out)->origin.input.path);
-        p2pi_census_destroy(out);
-    } else if (rule->features > 0 && !p2pi_census_is_table(*out))
+        p2pi_scan_destroy(out);
+    } else if (rule->features > 0 && !p2pi_scan_is_table(*out))
         (*out)->profile.width = rule->features;
     return st;
 }
@@ -204,13 +204,13 @@ hold_out(p2p_data **rows, p2p_data **held_out, const char *rule)
 }
 
 p2p_status
-p2pi_site_read(p2p_data **out, p2p_data **held_out, p2pi_census *census, const p2pi_profile *pooled,
+p2pi_site_read(p2p_data **out, p2p_data **held_out, p2pi_scan *scan, const p2pi_profile *pooled,
                const p2pi_shard_rule *rule)
 {
-    p2p_status st = read_by_profile(out, census, pooled, &all_rows, "");
+    p2p_status st = read_by_profile(out, scan, pooled, &all_rows, "");
 
     *held_out = NULL;
-    if (st == P2P_OK && census->profile.held_out > 0)
+    if (st == P2P_OK && scan->profile.held_out > 0)
         st = hold_out(out, held_out, rule->spec);
     if (st == P2P_OK) {
         (*out)->own = 1;
@@ -229,7 +229,7 @@ p2pi_site_needs_sums(const p2pi_table_param *param)
 
 /* Read the file of a site that knows nothing about the other sites. */
 static p2p_status
-read_alone(p2p_data **out, p2p_data **held_out, p2pi_census *s, const p2p_shard *shard, const p2pi_shard_rule *rule)
+read_alone(p2p_data **out, p2p_data **held_out, p2pi_scan *s, const p2p_shard *shard, const p2pi_shard_rule *rule)
 {
     const char *need = p2pi_site_needs_sums(&s->origin.input.param);
     p2p_status st;
@@ -259,7 +259,7 @@ take_shard(p2p_shard *out, p2pi_shard_rule *rule, const p2p_shard *given)
 {
     p2p_status st = p2pi_sized_read("shard", given, P2PI_SIZE_WITH(p2p_shard, rank), out, sizeof *out);
 
-    if (st != P2P_OK || (st = p2pi_deal_check(out->rule, rule)) != P2P_OK)
+    if (st != P2P_OK || (st = p2pi_partition_check(out->rule, rule)) != P2P_OK)
         return st;
     if (out->rank == P2P_ALL_RANKS) {
         *out = all_rows;
@@ -275,20 +275,19 @@ p2p_status
 p2pi_data_read(p2p_data **out, p2p_data **held_out, const char *path, const p2p_shard *given)
 {
     p2pi_shard_rule rule;
-    p2pi_census *s;
+    p2pi_scan *s;
     p2p_shard shard;
     p2p_status st;
 
     *out = *held_out = NULL;
     if ((st = take_shard(&shard, &rule, given != NULL ? given : &all_rows)) != P2P_OK ||
-        (st = rule.own ? p2pi_site_census(&s, path, &rule) : p2pi_census_new(&s, path, rule.column.s, NULL)) !=
-            P2P_OK)
+        (st = rule.own ? p2pi_site_scan(&s, path, &rule) : p2pi_scan_new(&s, path, rule.column.s, NULL)) != P2P_OK)
         return st;
     if (rule.own)
         st = read_alone(out, held_out, s, &shard, &rule);
     else if ((st = read_by_profile(out, s, &s->profile, &shard, rule.column.s)) == P2P_OK)
         (*out)->whole->digest = s->digest;
-    p2pi_census_destroy(&s);
+    p2pi_scan_destroy(&s);
     if (st != P2P_OK) {
         p2p_data_destroy(out);
         p2p_data_destroy(held_out);
@@ -310,13 +309,13 @@ p2p_status
 p2p_data_read_as(p2p_data **out, const char *path, const p2p_schema *given)
 {
     p2p_schema schema;
-    p2pi_census *s;
+    p2pi_scan *s;
     p2p_status st;
 
     *out = NULL;
-    if ((st = p2pi_schema_take(&schema, given)) != P2P_OK || (st = p2pi_census_new(&s, path, "", &schema)) != P2P_OK)
+    if ((st = p2pi_schema_take(&schema, given)) != P2P_OK || (st = p2pi_scan_new(&s, path, "", &schema)) != P2P_OK)
         return st;
     st = read_rows(out, s, &schema, &all_rows, "");
-    p2pi_census_destroy(&s);
+    p2pi_scan_destroy(&s);
     return st;
 }

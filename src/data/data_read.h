@@ -2,19 +2,19 @@
 #ifndef P2PI_DATA_READ_H
 #define P2PI_DATA_READ_H
 
-#include "data/census.h"
-#include "data/deal.h"
+#include "data/partition.h"
+#include "data/scan.h"
 
 /** Read the file of one site, and check it against the options of the rule. */
-p2p_status p2pi_site_census(p2pi_census **out, const char *path, const p2pi_shard_rule *rule);
+p2p_status p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule);
 
 /**
- * Read the rows of the site. A census can be used for this only once.
+ * Read the rows of the site. A scan can be used for this only once.
  *
  * @param held_out gets the rows for validation, or NULL. The caller destroys both sets, also after an error.
- * @param pooled   profile of all sites, with the same columns as that of the census.
+ * @param pooled   profile of all sites, with the same columns as that of the scan.
  */
-p2p_status p2pi_site_read(p2p_data **out, p2p_data **held_out, p2pi_census *census, const p2pi_profile *pooled,
+p2p_status p2pi_site_read(p2p_data **out, p2p_data **held_out, p2pi_scan *scan, const p2pi_profile *pooled,
                           const p2pi_shard_rule *rule);
 
 /** As p2p_data_read. With the rule `own`, held_out gets the rows for validation, if any. Otherwise it gets NULL. */

@@ -20,64 +20,64 @@ count_classes(const p2pi_profile *p)
 }
 
 static void
-add_label(char *line, const p2pi_census *s)
+add_label(char *line, const p2pi_scan *s)
 {
-    const size_t k = p2pi_census_is_table(s) ? s->table.roles.used[0] : 0, classes = count_classes(&s->profile);
+    const size_t k = p2pi_scan_is_table(s) ? s->table.roles.used[0] : 0, classes = count_classes(&s->profile);
     const p2pi_grid *grid = &s->table.grid;
 
     if (k == P2PI_NO_COLUMN)
-        p2pi_text_append(line, P2PI_SENTENCE, "no labels");
+        p2pi_text_append(line, P2PI_NOTICE_MAX, "no labels");
     else if (classes > 0)
-        p2pi_text_append(line, P2PI_SENTENCE, "%zu class%s", classes, classes == 1 ? "" : "es");
+        p2pi_text_append(line, P2PI_NOTICE_MAX, "%zu class%s", classes, classes == 1 ? "" : "es");
     else
-        p2pi_text_append(line, P2PI_SENTENCE, "numeric labels");
-    if (p2pi_census_is_table(s) && k != P2PI_NO_COLUMN)
-        p2pi_text_append(line, P2PI_SENTENCE, " in column %s%s", p2pi_column_title(grid, k).s,
+        p2pi_text_append(line, P2PI_NOTICE_MAX, "numeric labels");
+    if (p2pi_scan_is_table(s) && k != P2PI_NO_COLUMN)
+        p2pi_text_append(line, P2PI_NOTICE_MAX, " in column %s%s", p2pi_column_title(grid, k).s,
                          k == 0                 ? " (first)"
                          : k + 1 == grid->width ? " (last)"
                                                 : "");
 }
 
 static void
-write_summary(char *line, const p2pi_census *s, size_t features)
+write_summary(char *line, const p2pi_scan *s, size_t features)
 {
     const size_t columns = s->profile.count - 1;
     const p2pi_grid *grid = &s->table.grid;
 
     add_label(line, s);
-    p2pi_text_append(line, P2PI_SENTENCE, ", %zu feature%s", features, p2pi_plural(features));
+    p2pi_text_append(line, P2PI_NOTICE_MAX, ", %zu feature%s", features, p2pi_plural(features));
     if (columns > 0 && columns != features)
-        p2pi_text_append(line, P2PI_SENTENCE, " from %zu column%s", columns, p2pi_plural(columns));
-    p2pi_text_append(line, P2PI_SENTENCE, ", %zu row%s", s->rows, p2pi_plural(s->rows));
+        p2pi_text_append(line, P2PI_NOTICE_MAX, " from %zu column%s", columns, p2pi_plural(columns));
+    p2pi_text_append(line, P2PI_NOTICE_MAX, ", %zu row%s", s->rows, p2pi_plural(s->rows));
     if (grid->delimiter != 0)
-        p2pi_text_append(line, P2PI_SENTENCE, ", %s", grid->names != NULL ? "header" : "no header");
-    p2pi_text_append(line, P2PI_SENTENCE, ", %s%s", p2pi_census_is_table(s) ? grid->dialect : "LIBSVM",
+        p2pi_text_append(line, P2PI_NOTICE_MAX, ", %s", grid->names != NULL ? "header" : "no header");
+    p2pi_text_append(line, P2PI_NOTICE_MAX, ", %s%s", p2pi_scan_is_table(s) ? grid->dialect : "LIBSVM",
                      s->table.counts.comma > 0 ? ", decimal comma" : "");
 }
 
 /* ---- notices */
 
 static int
-is_guessed_text(const p2pi_census *s, size_t i)
+is_guessed_text(const p2pi_scan *s, size_t i)
 {
-    return p2pi_census_levels(s, i)->count > 0 && s->table.roles.types[s->table.roles.used[i]] == P2PI_WORDS;
+    return p2pi_scan_levels(s, i)->count > 0 && s->table.roles.types[s->table.roles.used[i]] == P2PI_WORDS;
 }
 
 int
-p2pi_names_rows(const p2pi_census *census, size_t i)
+p2pi_names_rows(const p2pi_scan *scan, size_t i)
 {
-    return is_guessed_text(census, i) && census->rows >= FEW_ROWS &&
-           10 * p2pi_census_levels(census, i)->count >= 9 * census->rows;
+    return is_guessed_text(scan, i) && scan->rows >= FEW_ROWS &&
+           10 * p2pi_scan_levels(scan, i)->count >= 9 * scan->rows;
 }
 
 static void
-report_categories(p2pi_guesses *out, const p2pi_census *s)
+report_categories(p2pi_guesses *out, const p2pi_scan *s)
 {
-    char list[P2PI_SENTENCE] = "";
+    char list[P2PI_NOTICE_MAX] = "";
     size_t count = 0;
 
     for (size_t i = 0; i < s->profile.count; i++) {
-        const size_t levels = p2pi_census_levels(s, i)->count;
+        const size_t levels = p2pi_scan_levels(s, i)->count;
 
         if (p2pi_names_rows(s, i))
             p2pi_guess(
@@ -143,26 +143,26 @@ report_sizes(char *line, const p2pi_ranges *r)
             smallest = size, least = k;
     }
     if (largest >= apart * smallest)
-        p2pi_text_append(line, P2PI_SENTENCE,
+        p2pi_text_append(line, P2PI_NOTICE_MAX,
                          "feature %zu reaches %.3g, feature %zu only %.3g, which makes methods slow: scale=standard "
                          "gives them equal sizes, skip leaves columns out; p2popt-data(7)",
                          most + 1, largest, least + 1, smallest);
 }
 
 void
-p2pi_census_interpret(const p2pi_census *census, size_t features, p2pi_interpretation *out)
+p2pi_scan_interpret(const p2pi_scan *scan, size_t features, p2pi_interpretation *out)
 {
-    *out = (p2pi_interpretation){ .guesses = census->guesses };
-    write_summary(out->summary, census, features);
-    report_categories(&out->guesses, census);
-    report_cells(&out->guesses, &census->table);
-    report_points(&out->guesses, &census->table);
+    *out = (p2pi_interpretation){ .guesses = scan->guesses };
+    write_summary(out->summary, scan, features);
+    report_categories(&out->guesses, scan);
+    report_cells(&out->guesses, &scan->table);
+    report_points(&out->guesses, &scan->table);
 }
 
 void
-p2pi_data_summarise(p2p_data *data, const p2pi_census *census)
+p2pi_data_summarise(p2p_data *data, const p2pi_scan *scan)
 {
-    p2pi_census_interpret(census, data->schema.features, &data->whole->read);
-    if (p2pi_census_is_table(census) && data->schema.scale == P2P_SCALE_NONE)
+    p2pi_scan_interpret(scan, data->schema.features, &data->whole->read);
+    if (p2pi_scan_is_table(scan) && data->schema.scale == P2P_SCALE_NONE)
         report_sizes(data->whole->unequal, &data->whole->ranges);
 }

@@ -2,16 +2,16 @@
 #ifndef P2PI_DATA_SUMMARY_H
 #define P2PI_DATA_SUMMARY_H
 
-#include "data/census.h"
 #include "data/dataset.h"
+#include "data/scan.h"
 
 /** Describe a file whose columns become this number of features. */
-void p2pi_census_interpret(const p2pi_census *census, size_t features, p2pi_interpretation *out);
+void p2pi_scan_interpret(const p2pi_scan *scan, size_t features, p2pi_interpretation *out);
 
 /** Write the summary and the notices of a data set whose schema and ranges are complete. */
-void p2pi_data_summarise(p2p_data *data, const p2pi_census *census);
+void p2pi_data_summarise(p2p_data *data, const p2pi_scan *scan);
 
 /** Returns 1 if column i of the profile was guessed to have categories, but nearly every row has another text. */
-int p2pi_names_rows(const p2pi_census *census, size_t i);
+int p2pi_names_rows(const p2pi_scan *scan, size_t i);
 
 #endif

@@ -24,7 +24,7 @@ typedef struct {
     uint64_t digest;   /* of the file; 0: the nodes have no common file */
     p2pi_ranges ranges;
     const char *const *site_names;
-    char labels[P2PI_SENTENCE], unequal[P2PI_SENTENCE];
+    char labels[P2PI_NOTICE_MAX], unequal[P2PI_NOTICE_MAX];
     p2pi_interpretation read;
 } p2pi_whole_set;
 

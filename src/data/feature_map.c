@@ -20,9 +20,9 @@ struct p2pi_features {
 };
 
 static void
-report_unknown(const conversion *self, p2pi_census *census)
+report_unknown(const conversion *self, p2pi_scan *scan)
 {
-    const p2pi_levels *levels = p2pi_census_levels(census, self->source);
+    const p2pi_levels *levels = p2pi_scan_levels(scan, self->source);
     const char *example = NULL;
     size_t count = 0;
 
@@ -30,77 +30,76 @@ report_unknown(const conversion *self, p2pi_census *census)
         if (isnan(self->places[levels->sorted[i].number]) && count++ == 0)
             example = levels->sorted[i].word;
     if (count > 0)
-        p2pi_guess(&census->guesses, "%s has %zu level%s that the model lacks, such as \"%.40s\": %s",
-                   p2pi_profile_mention(&census->profile, self->source).s, count, p2pi_plural(count), example,
+        p2pi_guess(&scan->guesses, "%s has %zu level%s that the model lacks, such as \"%.40s\": %s",
+                   p2pi_profile_mention(&scan->profile, self->source).s, count, p2pi_plural(count), example,
                    self->source > 0 ? "all features of the column are 0 in these rows" : "these rows have no label");
 }
 
 static p2p_status
-prepare(conversion *self, p2pi_census *census, const p2p_column *column, size_t source)
+prepare(conversion *self, p2pi_scan *scan, const p2p_column *column, size_t source)
 {
-    const p2pi_levels *levels = p2pi_census_levels(census, source);
+    const p2pi_levels *levels = p2pi_scan_levels(scan, source);
 
-    *self =
-        (conversion){ *column, source, .keeps_zero = p2pi_census_keeps_zero(census, source), .known = levels->count };
-    if ((self->places = p2pi_arena_array(census->arena, levels->count, sizeof *self->places)) == NULL)
+    *self = (conversion){ *column, source, .keeps_zero = p2pi_scan_keeps_zero(scan, source), .known = levels->count };
+    if ((self->places = p2pi_arena_array(scan->arena, levels->count, sizeof *self->places)) == NULL)
         return P2P_ENOMEM;
     for (size_t i = 0; i < levels->count; i++)
         self->places[i] = NAN;
     for (size_t i = 0, number; i < column->level_count; i++)
         if ((number = p2pi_levels_find(levels, column->levels[i])) != SIZE_MAX)
             self->places[number] = (double)i;
-    report_unknown(self, census);
+    report_unknown(self, scan);
     return P2P_OK;
 }
 
 /* A table that was opened for the schema has its columns in this order already. */
 static p2p_status
-prepare_columns(p2pi_features *self, p2pi_census *census, const p2p_schema *schema)
+prepare_columns(p2pi_features *self, p2pi_scan *scan, const p2p_schema *schema)
 {
     static const p2p_column plain = { .spread = 1 };
     uint32_t first = 0;
 
     for (size_t i = 0; i < self->count; i++) {
         const p2p_column *c = schema->column_count > 0 ? &schema->columns[i] : &plain;
-        const size_t source = census->table.for_schema ? i + 1 : p2pi_profile_find(&census->profile, c->name, i + 1);
+        const size_t source = scan->table.for_schema ? i + 1 : p2pi_profile_find(&scan->profile, c->name, i + 1);
 
-        if (prepare(&self->columns[i], census, c, source) != P2P_OK)
+        if (prepare(&self->columns[i], scan, c, source) != P2P_OK)
             return P2P_ENOMEM;
         self->columns[i].first = first;
         first += c->level_count > 0 ? (uint32_t)c->level_count : 1;
     }
-    return prepare(&self->label, census, &schema->label, 0);
+    return prepare(&self->label, scan, &schema->label, 0);
 }
 
 static p2p_status
-check_sparse(const p2pi_census *census, const p2p_schema *schema)
+check_sparse(const p2pi_scan *scan, const p2p_schema *schema)
 {
-    const char *path = census->origin.input.path;
+    const char *path = scan->origin.input.path;
 
     if (schema->column_count > 0)
         return p2p_fail(P2P_EINVAL, "%s: LIBSVM text: expected a table with the columns of the model", path);
     if (schema->features == 0)
         return p2p_fail(P2P_EPARSE, "%s: its rows hold no features", path);
-    if (census->profile.width > schema->features)
+    if (scan->profile.width > schema->features)
         return p2p_fail(P2P_EINVAL, "%s: has %zu features: expected at most the %zu of the model", path,
-                        census->profile.width, schema->features);
+                        scan->profile.width, schema->features);
     return P2P_OK;
 }
 
 p2p_status
-p2pi_features_new(p2pi_features **out, p2pi_census *census, const p2p_schema *schema)
+p2pi_features_new(p2pi_features **out, p2pi_scan *scan, const p2p_schema *schema)
 {
-    const size_t count = census->profile.count - 1;
-    p2pi_features *self = *out = p2pi_arena_take(census->arena, sizeof *self + count * sizeof(conversion));
+    const size_t count = scan->profile.count - 1;
+    p2pi_features *self = *out = p2pi_arena_take(scan->arena, sizeof *self + count * sizeof(conversion));
 
-    if (self == NULL || (self->indices = p2pi_arena_array(census->arena, count, sizeof *self->indices)) == NULL ||
-        (self->values = p2pi_arena_array(census->arena, count, sizeof *self->values)) == NULL)
+    if (self == NULL || (self->indices = p2pi_arena_array(scan->arena, count, sizeof *self->indices)) == NULL ||
+        (self->values = p2pi_arena_array(scan->arena, count, sizeof *self->values)) == NULL)
         return P2P_ENOMEM;
     self->count = count;
-    return count > 0 ? prepare_columns(self, census, schema) : check_sparse(census, schema);
+    return count > 0 ? prepare_columns(self, scan, schema) : check_sparse(scan, schema);
 }
 
-/* A missing value has no place. A file that has changed since the census may also have new levels. */
+/* A missing value has no place. A file that has changed since the scan may also have new levels. */
 static double
 place_of(const conversion *self, double level)
 {

@@ -14,6 +14,6 @@ p2pi_guess(p2pi_guesses *self, const char *format, ...)
         return;
     }
     va_start(args, format);
-    p2pi_vprint(self->text[self->count++], P2PI_SENTENCE, format, args);
+    p2pi_vprint(self->text[self->count++], P2PI_NOTICE_MAX, format, args);
     va_end(args);
 }

@@ -5,16 +5,16 @@
 #include <p2popt/status.h>
 #include <stddef.h>
 
-enum { P2PI_GUESSES_MAX = 16, P2PI_SENTENCE = 320 };
+enum { P2PI_GUESSES_MAX = 16, P2PI_NOTICE_MAX = 320 };
 
 typedef struct {
     size_t count;
-    char text[P2PI_GUESSES_MAX][P2PI_SENTENCE];
+    char text[P2PI_GUESSES_MAX][P2PI_NOTICE_MAX];
 } p2pi_guesses;
 
 /** The report of a reader. */
 typedef struct {
-    char summary[P2PI_SENTENCE];
+    char summary[P2PI_NOTICE_MAX];
     p2pi_guesses guesses;
 } p2pi_interpretation;
 

@@ -1,19 +1,19 @@
 libcore_la_SOURCES += \
-	%D%/census.c %D%/census.h \
 	%D%/classes.c %D%/classes.h \
 	%D%/data_read.c %D%/data_read.h \
 	%D%/data_summary.c %D%/data_summary.h \
 	%D%/dataset.c %D%/dataset.h \
-	%D%/deal.c %D%/deal.h \
-	%D%/feature_range.c %D%/feature_range.h \
 	%D%/feature_map.c %D%/feature_map.h \
+	%D%/feature_range.c %D%/feature_range.h \
 	%D%/guesses.c %D%/guesses.h \
 	%D%/origin.c %D%/origin.h \
+	%D%/partition.c %D%/partition.h \
 	%D%/passes.c %D%/passes.h \
 	%D%/profile.c %D%/profile.h \
 	%D%/profile_bytes.c %D%/profile_bytes.h \
 	%D%/profile_sum.c %D%/profile_sum.h \
 	%D%/records.h \
+	%D%/scan.c %D%/scan.h \
 	%D%/schemas.c %D%/schemas.h \
 	%D%/split.c \
 	%D%/formats/csv.c \

@@ -5,9 +5,9 @@
  */
 #include "data/rows.h"
 
-#include "base/clones.h"
-#include "base/lanczos.h"
-#include "base/sum.h"
+#include "base/numeric/clones.h"
+#include "base/numeric/lanczos.h"
+#include "base/numeric/sum.h"
 
 #include <cblas.h>
 #include <string.h>

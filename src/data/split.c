@@ -1,5 +1,5 @@
 /* The shards of a data set in memory. They equal the shards of p2p_data_read. */
-#include "data/deal.h"
+#include "data/partition.h"
 
 #include <string.h>
 
@@ -17,10 +17,11 @@ start_of(const p2pi_rows *a, size_t row)
 
 /* The shard of a node, in the storage format of the whole data set. */
 static p2p_status
-pick(p2p_data **out, const p2p_data *whole, const p2pi_deal *deal, size_t node)
+pick(p2p_data **out, const p2p_data *whole, const p2pi_partition *partition, size_t node)
 {
     const p2pi_rows *a = &whole->rows;
-    const size_t *rows = deal->order + deal->cut[node], count = deal->cut[node + 1] - deal->cut[node];
+    const size_t *rows = partition->order + partition->cut[node],
+                 count = partition->cut[node + 1] - partition->cut[node];
     p2pi_data_arrays storage;
     size_t entries = 0, at = 0;
     p2p_status st;
@@ -41,44 +42,44 @@ pick(p2p_data **out, const p2p_data *whole, const p2pi_deal *deal, size_t node)
         at += n;
     }
     p2pi_data_inherit(*out, whole);
-    return p2pi_deal_place(deal, node, *out);
+    return p2pi_partition_place(partition, node, *out);
 }
 
 static p2p_status
-deal_rows(p2pi_deal *out, const p2p_data *whole, const char *rule, size_t nodes)
+partition_rows(p2pi_partition *out, const p2p_data *whole, const char *rule, size_t nodes)
 {
-    return p2pi_deal_make(out, rule, nodes,
-                          &(p2pi_deck){ whole->rows.rows, whole->labels, &whole->classes, whole->sites });
+    return p2pi_partition_make(out, rule, nodes,
+                               &(p2pi_deck){ whole->rows.rows, whole->labels, &whole->classes, whole->sites });
 }
 
 p2p_status
 p2p_data_split(const p2p_data *whole, const char *rule, size_t nodes, p2p_data **parts)
 {
-    p2pi_deal deal;
+    p2pi_partition partition;
     p2p_status st;
 
     memset(parts, 0, nodes * sizeof *parts);
-    if ((st = deal_rows(&deal, whole, rule, nodes)) != P2P_OK)
+    if ((st = partition_rows(&partition, whole, rule, nodes)) != P2P_OK)
         return st;
     for (size_t i = 0; i < nodes && st == P2P_OK; i++)
-        st = pick(&parts[i], whole, &deal, i);
+        st = pick(&parts[i], whole, &partition, i);
     for (size_t i = 0; i < nodes && st != P2P_OK; i++)
         p2p_data_destroy(&parts[i]);
-    p2pi_deal_clear(&deal);
+    p2pi_partition_clear(&partition);
     return st;
 }
 
 p2p_status
 p2p_data_validation(const p2p_data *whole, const char *rule, size_t nodes, p2p_data **out)
 {
-    p2pi_deal deal;
+    p2pi_partition partition;
     p2p_status st;
 
     *out = NULL;
-    if ((st = deal_rows(&deal, whole, rule, nodes)) != P2P_OK)
+    if ((st = partition_rows(&partition, whole, rule, nodes)) != P2P_OK)
         return st;
-    if (deal.cut[nodes + 1] > deal.cut[nodes] && (st = pick(out, whole, &deal, nodes)) != P2P_OK)
+    if (partition.cut[nodes + 1] > partition.cut[nodes] && (st = pick(out, whole, &partition, nodes)) != P2P_OK)
         p2p_data_destroy(out);
-    p2pi_deal_clear(&deal);
+    p2pi_partition_clear(&partition);
     return st;
 }

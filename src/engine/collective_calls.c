@@ -2,8 +2,8 @@
 #include "engine/part.h"
 
 #include "collective/filtering.h"
-#include "collective/gossip_route.h"
-#include "collective/root_routes.h"
+#include "collective/gossip/gossip_route.h"
+#include "collective/reduce/root_routes.h"
 
 #include <p2popt/random.h>
 #include <string.h>

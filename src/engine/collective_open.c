@@ -3,10 +3,10 @@
 
 #include "base/spec.h"
 #include "collective/filtering.h"
-#include "collective/gossip_route.h"
-#include "collective/root_routes.h"
-#include "collective/storage.h"
-#include "collective/summed_route.h"
+#include "collective/gossip/gossip_route.h"
+#include "collective/gossip/storage.h"
+#include "collective/reduce/root_routes.h"
+#include "collective/reduce/summed_route.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -91,7 +91,7 @@ wrong_use(const p2pi_part *self, const p2p_collective_config *c)
 
     if (self->caller != P2PI_IN_START)
         return "only start may open collectives";
-    if (self->collectives != NULL && (c->route == P2P_MEET || (self->uses & P2PI_USES_MEETINGS)))
+    if (self->collectives != NULL && (c->route == P2P_MEET || (self->uses & P2PI_USES_PAIRWISE)))
         return "a method with P2P_MEET has no other collective";
     if (self->comm.compact != NULL ||
         (may_be_compact(c) && (self->collectives != NULL || (self->uses & P2PI_USES_DUALS))))
@@ -161,7 +161,7 @@ note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config 
     self->uses |= c->stream > 0 && strstr(config->compressor, self->compressor) != NULL ? P2PI_USES_COMPRESSOR : 0;
     self->uses |= config->flags & P2P_BY_RULE ? P2PI_USES_RULE : 0;
     self->uses |= config->flags & P2P_SUMMED ? P2PI_USES_SUMS : 0;
-    self->uses |= config->route == P2P_MEET ? P2PI_USES_MEETINGS : config->route != P2P_GOSSIP ? P2PI_USES_ROOT : 0;
+    self->uses |= config->route == P2P_MEET ? P2PI_USES_PAIRWISE : config->route != P2P_GOSSIP ? P2PI_USES_ROOT : 0;
     if (self->chosen != NULL || (c->route != &p2pi_route_gather && c->route != &p2pi_route_reduce))
         return P2P_OK;
     self->chosen = p2pi_arena_take(self->comm.arena, self->setting.nodes);

@@ -4,7 +4,7 @@
 #include "base/fail.h"
 #include "base/spec.h"
 #include "base/text.h"
-#include "collective/gossip_route.h"
+#include "collective/gossip/gossip_route.h"
 #include "problem/evaluation.h"
 
 #include <math.h>

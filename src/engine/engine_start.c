@@ -105,7 +105,7 @@ traits_of(const p2pi_parts *parts, const p2pi_engine_config *config)
 {
     const p2pi_part *first = parts->at[0];
     const p2pi_group *g = &first->comm.group;
-    p2pi_engine_traits t = { .meets = (first->uses & P2PI_USES_MEETINGS) != 0 };
+    p2pi_engine_traits t = { .meets = (first->uses & P2PI_USES_PAIRWISE) != 0 };
 
     t.ring = g->graph == P2PI_RING;
     t.common = first->comm.x->kind == P2PI_STATE_COMMON;

@@ -115,7 +115,7 @@ used_topology(const p2pi_part *part)
                         "method \"%s\" ties its duals to one symmetric W: topology \"%s\" changes from round to "
                         "round; use gt, cgt, beer, choco or dgd",
                         method, topology);
-    if ((part->uses & P2PI_USES_MEETINGS) && part->setting.topology != 0)
+    if ((part->uses & P2PI_USES_PAIRWISE) && part->setting.topology != 0)
         return p2p_fail(
             P2P_ENOTSUP,
             "method \"%s\" has no common rounds, but topology \"%s\" needs them; use a constant undirected topology",

@@ -1,6 +1,6 @@
 #include "engine/movement.h"
 
-#include "base/vector_entry.h"
+#include "base/numeric/vector_entry.h"
 
 #include <math.h>
 

@@ -19,7 +19,7 @@ enum {
     P2PI_USES_DUALS = 8,
     P2PI_USES_ROOT = 16, /* any route but gossip and meet */
     P2PI_USES_SUMS = 32,
-    P2PI_USES_MEETINGS = 64
+    P2PI_USES_PAIRWISE = 64
 };
 
 enum { P2PI_AGREED_MAX = 8, P2PI_WARNING_MAX = 256 };

@@ -199,7 +199,7 @@ static const char *
 obstacle(const p2pi_part *whole, size_t chunk)
 {
     if (!whole->context.by_parts || (chunk > 0 && whole->context.whole_layers) || whole->agreed_count > 0 ||
-        whole->comm.basis != NULL || (whole->uses & (P2PI_USES_MEETINGS | P2PI_USES_RANGE)))
+        whole->comm.basis != NULL || (whole->uses & (P2PI_USES_PAIRWISE | P2PI_USES_RANGE)))
         return "the method";
     if ((p2p_problem_flags(whole->context.problem) & P2P_PROBLEM_PROX) || !p2pi_prox_is_free(&whole->prox))
         return "the proximal operator";

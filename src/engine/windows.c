@@ -1,7 +1,7 @@
 #include "engine/windows.h"
 
 #include "base/long_memory.h"
-#include "collective/root_routes.h"
+#include "collective/reduce/root_routes.h"
 
 #include <math.h>
 

@@ -1,8 +1,8 @@
 #include "engine/workers.h"
 
 #include "base/fail.h"
-#include "base/flush.h"
 #include "base/host.h"
+#include "base/numeric/flush.h"
 
 #include <pthread.h>
 #include <stdio.h>

@@ -45,9 +45,9 @@ check_successor(const p2p_node *self, p2p_swarm *next)
 
     if (now->values.security != P2PI_SECURITY_CURVE || next->values.security != P2PI_SECURITY_CURVE)
         return p2p_fail(P2P_ENOTSUP, "members change by their keys, which needs security curve");
-    if ((st = p2pi_swarm_plan(next)) != P2P_OK)
+    if ((st = p2pi_swarm_layout(next)) != P2P_OK)
         return st;
-    if (next->plan->hash != now->plan->hash)
+    if (next->layout->hash != now->layout->hash)
         return p2p_fail(P2P_EINVAL, "the topology differs from the topology of the running swarm");
     for (size_t i = 0; i < now->count; i++) {
         const char *here = p2p_swarm_endpoint(now, i), *there = p2p_swarm_endpoint(next, i);

@@ -6,7 +6,7 @@
 #include "base/sized.h"
 #include "swarm/description.h"
 #include "swarm/thread_count.h"
-#include "transport/zmq_link.h"
+#include "transport/zmq/zmq_link.h"
 
 #include <limits.h>
 #include <math.h>
@@ -62,11 +62,11 @@ p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm)
     return st;
 }
 
-static p2pi_zmq_peer
+static p2pi_zmq_peer_config
 peer_of(const p2p_swarm *swarm, uint32_t rank, int in_process)
 {
     const char *endpoint = p2p_swarm_endpoint(swarm, rank);
-    p2pi_zmq_peer peer = { .rank = rank, .key = p2p_swarm_public_key(swarm, rank) };
+    p2pi_zmq_peer_config peer = { .rank = rank, .key = p2p_swarm_public_key(swarm, rank) };
 
     if (in_process)
         snprintf(peer.endpoint, sizeof peer.endpoint, "inproc://node-%u", rank);
@@ -88,9 +88,9 @@ p2p_status
 p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
 {
     const p2pi_description *v = &config->swarm->values;
-    const p2p_neighbourhood near = p2p_topology_at(config->swarm->plan->topology, config->rank);
-    const p2pi_zmq_peer own = peer_of(config->swarm, (uint32_t)config->rank, context != NULL);
-    p2pi_zmq_peer *peers = calloc(near.degree + 1, sizeof *peers);
+    const p2p_neighbourhood near = p2p_topology_at(config->swarm->layout->topology, config->rank);
+    const p2pi_zmq_peer_config own = peer_of(config->swarm, (uint32_t)config->rank, context != NULL);
+    p2pi_zmq_peer_config *peers = calloc(near.degree + 1, sizeof *peers);
     size_t count;
     p2pi_zmq_member *members = list_members(config->swarm, &count);
     const p2pi_zmq_config zmq = {
@@ -125,7 +125,7 @@ p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
 p2p_status
 p2pi_drive_join(p2pi_driver *self, const p2p_node_config *config, p2pi_sim *network)
 {
-    const p2p_neighbourhood near = p2p_topology_at(config->swarm->plan->topology, config->rank);
+    const p2p_neighbourhood near = p2p_topology_at(config->swarm->layout->topology, config->rank);
     const p2pi_link_client client = p2pi_machine_client(self->machine);
     const uint32_t rank = (uint32_t)config->rank;
     p2pi_link *link;

@@ -3,7 +3,7 @@
 #define P2PI_DRIVE_H
 
 #include "node/machine.h"
-#include "transport/sim_network.h"
+#include "transport/sim/sim_network.h"
 
 /** Copy the config of a program, which may have another size, and start libsodium. P2P_EINVAL, P2P_ENOTSUP, P2P_EIO. */
 p2p_status p2pi_config_take(p2p_node_config *out, const p2p_node_config *config);

@@ -6,7 +6,7 @@
 #include "swarm/description.h"
 #include "transport/endpoint.h"
 #include "transport/transport.h"
-#include "transport/zmq_call.h"
+#include "transport/zmq/zmq_call.h"
 #include "wire/header.h"
 
 #include <stdlib.h>

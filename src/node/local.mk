@@ -9,54 +9,54 @@ libcore_la_SOURCES += \
 	%D%/snapshot.c %D%/snapshot.h \
 	%D%/stepping.c %D%/stepping.h \
 	%D%/turns.c %D%/turns.h \
-	%D%/components/absences.c %D%/components/absences.h \
-	%D%/components/agreement.c %D%/components/agreement.h \
-	%D%/components/alignment.c %D%/components/alignment.h \
-	%D%/components/ballot.h \
-	%D%/components/check_schedule.c %D%/components/check_schedule.h \
-	%D%/components/checkpoint.c %D%/components/checkpoint.h \
-	%D%/components/checkpoints.c %D%/components/checkpoints.h \
-	%D%/components/conduct.c %D%/components/conduct.h \
-	%D%/components/deadline.c %D%/components/deadline.h \
-	%D%/components/edge_claims.c %D%/components/edge_claims.h \
-	%D%/components/edge_news.c %D%/components/edge_news.h \
-	%D%/components/facts.c %D%/components/facts.h \
-	%D%/components/fingerprint.c %D%/components/fingerprint.h \
-	%D%/components/flapping.c %D%/components/flapping.h \
-	%D%/components/inbox.c %D%/components/inbox.h \
-	%D%/components/kings.c %D%/components/kings.h \
-	%D%/components/means.c %D%/components/means.h \
-	%D%/components/meetings.c %D%/components/meetings.h \
-	%D%/components/members.c %D%/components/members.h \
-	%D%/components/missing.c %D%/components/missing.h \
-	%D%/components/models.c %D%/components/models.h \
-	%D%/components/optimality.c %D%/components/optimality.h \
-	%D%/components/outbox.c %D%/components/outbox.h \
-	%D%/components/overrides.c %D%/components/overrides.h \
-	%D%/components/pooling.c %D%/components/pooling.h \
-	%D%/components/proposals.c %D%/components/proposals.h \
-	%D%/components/quorum.c %D%/components/quorum.h \
-	%D%/components/rivals.c %D%/components/rivals.h \
-	%D%/components/seals.c %D%/components/seals.h \
-	%D%/components/sessions.c %D%/components/sessions.h \
-	%D%/components/skipping.c %D%/components/skipping.h \
-	%D%/components/squeeze.c %D%/components/squeeze.h \
-	%D%/components/stalls.c %D%/components/stalls.h \
-	%D%/components/stop.c %D%/components/stop.h \
-	%D%/components/timeouts.c %D%/components/timeouts.h \
-	%D%/components/transcript.c %D%/components/transcript.h \
-	%D%/components/watch.c %D%/components/watch.h \
-	%D%/components/witnesses.c %D%/components/witnesses.h \
+	%D%/agreement/check_schedule.c %D%/agreement/check_schedule.h \
+	%D%/agreement/column_statistics.c %D%/agreement/column_statistics.h \
+	%D%/agreement/means.c %D%/agreement/means.h \
+	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \
+	%D%/agreement/optimality.c %D%/agreement/optimality.h \
+	%D%/agreement/option_changes.c %D%/agreement/option_changes.h \
+	%D%/agreement/start_values.c %D%/agreement/start_values.h \
+	%D%/agreement/termination.c %D%/agreement/termination.h \
+	%D%/byzantine/ballot.h \
+	%D%/byzantine/double_sessions.c %D%/byzantine/double_sessions.h \
+	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \
+	%D%/byzantine/phase_king.c %D%/byzantine/phase_king.h \
+	%D%/byzantine/proposals.c %D%/byzantine/proposals.h \
+	%D%/byzantine/signed_digests.c %D%/byzantine/signed_digests.h \
+	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
+	%D%/byzantine/transcript.c %D%/byzantine/transcript.h \
+	%D%/byzantine/witnesses.c %D%/byzantine/witnesses.h \
+	%D%/core/inbox.c %D%/core/inbox.h \
+	%D%/core/node_state.c %D%/core/node_state.h \
+	%D%/core/outbox.c %D%/core/outbox.h \
+	%D%/core/quorum.c %D%/core/quorum.h \
+	%D%/core/zstd_payload.c %D%/core/zstd_payload.h \
+	%D%/membership/absences.c %D%/membership/absences.h \
+	%D%/membership/deadline.c %D%/membership/deadline.h \
+	%D%/membership/failure_detector.c %D%/membership/failure_detector.h \
+	%D%/membership/fingerprint.c %D%/membership/fingerprint.h \
+	%D%/membership/flapping.c %D%/membership/flapping.h \
+	%D%/membership/handshake.c %D%/membership/handshake.h \
+	%D%/membership/link_state.c %D%/membership/link_state.h \
+	%D%/membership/link_state_quorum.c %D%/membership/link_state_quorum.h \
+	%D%/membership/members.c %D%/membership/members.h \
+	%D%/membership/missing.c %D%/membership/missing.h \
+	%D%/membership/quarantine.c %D%/membership/quarantine.h \
+	%D%/membership/round_skip.c %D%/membership/round_skip.h \
 	%D%/protocol/arrivals.c \
 	%D%/protocol/assembly.c \
 	%D%/protocol/changes.c %D%/protocol/changes.h \
-	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/components.h \
+	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/loading.c %D%/protocol/loading.h \
 	%D%/protocol/pairing.c %D%/protocol/pairing.h \
+	%D%/protocol/pairwise_exchange.c %D%/protocol/pairwise_exchange.h \
 	%D%/protocol/recording.c %D%/protocol/recording.h \
 	%D%/protocol/requests.c %D%/protocol/requests.h \
 	%D%/protocol/returning.c %D%/protocol/returning.h \
 	%D%/protocol/rounds.c %D%/protocol/rounds.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
-	%D%/protocol/ticks.c
+	%D%/protocol/ticks.c \
+	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
+	%D%/state/checkpoints.c %D%/state/checkpoints.h \
+	%D%/state/health_record.c %D%/state/health_record.h

@@ -14,7 +14,7 @@
 
 #include "attack/board.h"
 #include "collective/pool.h"
-#include "transport/sim_processor.h"
+#include "transport/sim/sim_processor.h"
 #include "transport/transport.h"
 
 typedef struct p2pi_machine p2pi_machine;
@@ -48,7 +48,7 @@ p2p_status p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits);
 /** Maximum bytes of a valid packet. SIZE_MAX while the node has no engine. */
 size_t p2pi_machine_longest(const p2pi_machine *self);
 /** Keep a health record up to date. P2P_ENOMEM. */
-p2p_status p2pi_machine_watch(p2pi_machine *self);
+p2p_status p2pi_machine_health_record(p2pi_machine *self);
 /** The functions that the link calls. */
 p2pi_link_client p2pi_machine_client(p2pi_machine *self);
 void p2pi_machine_attach(p2pi_machine *self, p2pi_link *link);
@@ -85,7 +85,7 @@ void p2pi_machine_stop(p2pi_machine *self, double now);
 void p2pi_machine_leave(p2pi_machine *self, double now);
 /** As p2p_node_serve. */
 p2p_status p2pi_machine_serve(p2pi_machine *self);
-/** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last sentence. */
+/** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last message. */
 void p2pi_machine_abandon(p2pi_machine *self, p2p_status status);
 /** Use the signing keys of a description when the link uses its keys. P2P_EINVAL. */
 p2p_status p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm);
@@ -109,12 +109,12 @@ typedef struct {
     int is_byzantine; /* the node is Byzantine */
     int watches;      /* the node may wait for its filter. No packet announces the end of that wait */
     p2p_end end;
-    p2p_status status;    /* of a failure, or P2P_OK */
-    const char *sentence; /* of this status */
+    p2p_status status;   /* of a failure, or P2P_OK */
+    const char *message; /* of this status */
 } p2pi_machine_state;
 
 p2pi_machine_state p2pi_machine_look(const p2pi_machine *self);
-/** As p2p_node_health, after p2pi_machine_watch. Any thread may call this. */
+/** As p2p_node_health, after p2pi_machine_health_record. Any thread may call this. */
 p2p_status p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
 /** The iterate. Its data is NULL until the rounds begin. */
 p2p_view p2pi_machine_solution(const p2pi_machine *self);

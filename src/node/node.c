@@ -5,8 +5,8 @@
 #include "node/stepping.h"
 #include "swarm/description.h"
 #include "transport/endpoint.h"
-#include "transport/zmq_link.h"
-#include "transport/zmq_secret.h"
+#include "transport/zmq/zmq_link.h"
+#include "transport/zmq/zmq_secret.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -50,7 +50,7 @@ new_session(void)
 static p2p_status
 check_link(const p2p_node_config *config)
 {
-    p2p_neighbourhood near = p2p_topology_at(config->swarm->plan->topology, config->rank);
+    p2p_neighbourhood near = p2p_topology_at(config->swarm->layout->topology, config->rank);
     const char *own = p2p_swarm_endpoint(config->swarm, config->rank);
     const char *listen = config->listen ? config->listen : own;
 
@@ -112,7 +112,7 @@ set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network)
                         .snapshot.lock = PTHREAD_MUTEX_INITIALIZER,
                         .driver = { .stop = &self->stop, .leave = &self->leave } };
     if ((st = p2pi_turns_new(&self->turns)) != P2P_OK || (st = make_machine(self, *config)) != P2P_OK ||
-        (st = p2pi_machine_watch(self->driver.machine)) != P2P_OK)
+        (st = p2pi_machine_health_record(self->driver.machine)) != P2P_OK)
         return st;
     if (network != NULL)
         return p2pi_drive_join(&self->driver, config, network);
@@ -159,7 +159,7 @@ p2p_node_check(const p2p_node_config *given)
     if (st == P2P_OK && config.own != NULL)
         return p2p_fail(P2P_ENOTSUP,
                         "p2p_node_check: config.own is set: expected config.problem, or a built-in problem");
-    if (st != P2P_OK || (st = p2pi_swarm_plan(config.swarm)) != P2P_OK || (st = p2pi_preflight(&config)) != P2P_OK)
+    if (st != P2P_OK || (st = p2pi_swarm_layout(config.swarm)) != P2P_OK || (st = p2pi_preflight(&config)) != P2P_OK)
         return st;
     return check_link(&config);
 }

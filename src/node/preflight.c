@@ -121,7 +121,7 @@ check_options(const p2p_swarm *swarm, const p2pi_origin *origin, const p2pi_shar
                         "%s with shard own needs the sums of all sites, which a Byzantine node could forge: expected "
                         "shard own:sums=trusted, aggregator mean, or tables that need no %s",
                         need, need);
-    return p2pi_census_check(origin, rule->column.s);
+    return p2pi_scan_check(origin, rule->column.s);
 }
 
 p2p_status
@@ -139,7 +139,7 @@ p2pi_preflight(const p2p_node_config *config)
         return p2p_fail(
             P2P_EINVAL,
             "data %s: the name does not show the format: expected a prefix such as csv: or libsvm:", v->data.s);
-    if (st != P2P_OK || (st = p2pi_deal_check(v->shard.s, &rule)) != P2P_OK ||
+    if (st != P2P_OK || (st = p2pi_partition_check(v->shard.s, &rule)) != P2P_OK ||
         (st = check_options(config->swarm, &origin, &rule)) != P2P_OK)
         return st;
     if (stat(origin.input.path, &file) != 0 || !S_ISREG(file.st_mode))

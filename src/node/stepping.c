@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/host.h"
 #include "base/sized.h"
-#include "transport/zmq_link.h"
+#include "transport/zmq/zmq_link.h"
 
 #include <limits.h>
 #include <math.h>
@@ -84,7 +84,7 @@ tell_end(p2p_node *self, p2p_event *event)
     event->kind = P2P_EVENT_END;
     event->end = state.end;
     event->error.status = state.status;
-    snprintf(event->error.text, sizeof event->error.text, "%s", state.sentence);
+    snprintf(event->error.text, sizeof event->error.text, "%s", state.message);
     if (self->untold != 0 && self->own.problem != NULL && event->x.data != NULL && event->end != P2P_END_FAILED &&
         !(event->end == P2P_END_LEFT && p2pi_own_loop_is_partial(&self->own)))
         p2p_vec_copy(self->own.x, event->x);
@@ -133,7 +133,7 @@ advance_for(p2p_node *self, double seconds, p2p_event *event)
         pthread_testcancel();
         advance(self, left < 1 ? (int)ceil(left * 1000) : INT_MAX, event);
         if (event->end == P2P_END_FAILED)
-            return p2p_fail(event->error.status, "%s", p2pi_machine_look(self->driver.machine).sentence);
+            return p2p_fail(event->error.status, "%s", p2pi_machine_look(self->driver.machine).message);
         if (event->kind == P2P_EVENT_GRADIENT || event->kind == P2P_EVENT_END)
             return P2P_OK;
     } while (is_simulated(self) ? event->kind != P2P_EVENT_WAIT

@@ -1,5 +1,5 @@
 /* Second order: Hessians and their products, and the matrices that bound them. */
-#include "problem/door.h"
+#include "problem/call_checks.h"
 
 #include "base/fail.h"
 
@@ -39,16 +39,16 @@ p2p_problem_hessian(p2p_problem *self, p2p_view x, double *hessian)
     const size_t most = 4096;
     p2p_status st;
 
-    if ((st = p2pi_door_shape(self, "x", x.dim, x.type)) != P2P_OK)
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK)
         return st;
     if (self->vt == NULL || (self->vt->hessian == NULL && self->vt->hvp == NULL))
-        return p2pi_door_lacks(self, "Hessian");
+        return p2pi_call_lacks(self, "Hessian");
     if (self->dim > most)
         return p2p_fail(P2P_ENOTSUP, "problem \"%s\": a Hessian of %zu x %zu: expected at most %zu", self->spec,
                         self->dim, self->dim, most);
     memset(hessian, 0, self->dim * self->dim * sizeof *hessian);
-    st = self->vt->hessian != NULL ? self->vt->hessian(self, p2pi_door_entries(x, self->x), hessian)
-                                   : hessian_by_columns(self, p2pi_door_entries(x, self->x), hessian);
+    st = self->vt->hessian != NULL ? self->vt->hessian(self, p2pi_call_entries(x, self->x), hessian)
+                                   : hessian_by_columns(self, p2pi_call_entries(x, self->x), hessian);
     if (st == P2P_OK && self->weight != 1)
         p2p_vec_scale((p2p_vec){ hessian, self->dim * self->dim, P2P_F64 }, self->weight);
     return st;
@@ -61,7 +61,7 @@ p2p_problem_smoothness_matrix(p2p_problem *self, double *matrix)
     p2p_status st;
 
     if (self->vt == NULL || self->vt->smoothness_matrix == NULL)
-        return p2pi_door_lacks(self, "smoothness matrix");
+        return p2pi_call_lacks(self, "smoothness matrix");
     memset(matrix, 0, entries * sizeof *matrix);
     st = self->vt->smoothness_matrix(self, NULL, matrix);
     p2p_vec_scale((p2p_vec){ matrix, entries, P2P_F64 }, self->weight);
@@ -100,7 +100,7 @@ p2p_status
 p2p_problem_sample_smoothness(p2p_problem *self, double *each)
 {
     if (self->vt == NULL || self->vt->sample_smoothness == NULL)
-        return p2pi_door_lacks(self, "smoothness constants of samples");
+        return p2pi_call_lacks(self, "smoothness constants of samples");
     self->vt->sample_smoothness(self, each);
     p2p_vec_scale((p2p_vec){ each, self->samples, P2P_F64 }, self->weight);
     return P2P_OK;
@@ -133,22 +133,22 @@ p2p_problem_hvp(p2p_problem *self, p2p_view x, p2p_view v, p2p_vec h)
     double *computed, *scratch = NULL;
     p2p_status st;
 
-    if ((st = p2pi_door_shape(self, "x", x.dim, x.type)) != P2P_OK ||
-        (st = p2pi_door_shape(self, "v", v.dim, v.type)) != P2P_OK ||
-        (st = p2pi_door_shape(self, "h", h.dim, h.type)) != P2P_OK)
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK ||
+        (st = p2pi_call_shape(self, "v", v.dim, v.type)) != P2P_OK ||
+        (st = p2pi_call_shape(self, "h", h.dim, h.type)) != P2P_OK)
         return st;
     if (self->vt == NULL && self->user.hvp != NULL) {
-        if ((st = P2PI_DOOR_CALL(self, hvp, x, v, h)) != P2P_OK)
+        if ((st = P2PI_CALL_USER(self, hvp, x, v, h)) != P2P_OK)
             return st;
-        return p2pi_door_finite(self, "the Hessian product", p2p_view_of(h));
+        return p2pi_call_finite(self, "the Hessian product", p2p_view_of(h));
     }
     if (self->vt == NULL || self->vt->hvp == NULL)
-        return p2pi_door_lacks(self, "Hessian product");
+        return p2pi_call_lacks(self, "Hessian product");
     if (self->type == P2P_F32 && (scratch = malloc(self->dim * sizeof *scratch)) == NULL)
         return p2pi_fail_memory("problem", self->dim * sizeof *scratch);
-    computed = p2pi_door_buffer(h, self->g);
-    self->vt->hvp(self, p2pi_door_entries(x, self->x), p2pi_door_entries(v, scratch), computed);
-    p2pi_door_deliver(self, h, computed);
+    computed = p2pi_call_buffer(h, self->g);
+    self->vt->hvp(self, p2pi_call_entries(x, self->x), p2pi_call_entries(v, scratch), computed);
+    p2pi_call_deliver(self, h, computed);
     free(scratch);
-    return p2pi_door_finite(self, "the Hessian product", p2p_view_of(h));
+    return p2pi_call_finite(self, "the Hessian product", p2p_view_of(h));
 }

@@ -1,6 +1,6 @@
 #include "problem/dense_net.h"
 
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 #include "data/dataset.h"
 
 #include <cblas.h>

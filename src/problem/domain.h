@@ -26,7 +26,7 @@ typedef struct {
 
 /**
  * @param layers count of them, one after the other: what the parts of a product stand for.
- * @return P2P_EPARSE, P2P_EINVAL: the sentence says what is allowed.
+ * @return P2P_EPARSE, P2P_EINVAL: the message says what is allowed.
  */
 p2p_status p2pi_domain_parse(p2pi_domain *out, const char *text, size_t count, const p2p_layer *layers);
 

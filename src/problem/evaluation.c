@@ -1,7 +1,7 @@
 /* First order: values, gradients, sets and regularisers, of a built-in problem or of a user's. */
 #include "problem/evaluation.h"
 
-#include "problem/door.h"
+#include "problem/call_checks.h"
 
 #include <math.h>
 #include <string.h>
@@ -11,22 +11,22 @@ p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, si
 {
     p2p_status st;
 
-    if ((st = p2pi_door_shape(self, "x", x.dim, x.type)) != P2P_OK ||
-        (st = p2pi_door_shape(self, "g", g.dim, g.type)) != P2P_OK ||
-        (st = p2pi_door_samples(self, idx, count)) != P2P_OK)
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK ||
+        (st = p2pi_call_shape(self, "g", g.dim, g.type)) != P2P_OK ||
+        (st = p2pi_call_samples(self, idx, count)) != P2P_OK)
         return st;
     if (self->vt == NULL) {
-        if ((st = P2PI_DOOR_CALL(self, grad, x, idx, count, g)) != P2P_OK)
+        if ((st = P2PI_CALL_USER(self, grad, x, idx, count, g)) != P2P_OK)
             return st;
     } else if (self->type == P2P_F32 && self->vt->grad_f32 != NULL) {
         self->vt->grad_f32(self, x.data, idx, idx ? count : self->samples, g.data);
         if (self->weight != 1)
             p2p_vec_scale(g, self->weight);
     } else {
-        double *computed = p2pi_door_buffer(g, self->g);
+        double *computed = p2pi_call_buffer(g, self->g);
 
-        self->vt->grad(self, p2pi_door_entries(x, self->x), idx, idx ? count : self->samples, computed);
-        p2pi_door_deliver(self, g, computed);
+        self->vt->grad(self, p2pi_call_entries(x, self->x), idx, idx ? count : self->samples, computed);
+        p2pi_call_deliver(self, g, computed);
     }
     return P2P_OK;
 }
@@ -34,7 +34,7 @@ p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, si
 p2p_status
 p2pi_problem_check_grad(const p2p_problem *self, p2p_view g)
 {
-    return p2pi_door_finite(self, self->flags & P2P_PROBLEM_GAME ? "the operator" : "the gradient", g);
+    return p2pi_call_finite(self, self->flags & P2P_PROBLEM_GAME ? "the operator" : "the gradient", g);
 }
 
 p2p_status
@@ -50,16 +50,16 @@ p2p_problem_value(p2p_problem *self, p2p_view x, const size_t *idx, size_t count
 {
     p2p_status st;
 
-    if ((st = p2pi_door_shape(self, "x", x.dim, x.type)) != P2P_OK ||
-        (st = p2pi_door_samples(self, idx, count)) != P2P_OK)
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK ||
+        (st = p2pi_call_samples(self, idx, count)) != P2P_OK)
         return st;
     if (self->vt != NULL)
         *value =
-            self->weight * self->vt->value(self, p2pi_door_entries(x, self->x), idx, idx ? count : self->samples);
+            self->weight * self->vt->value(self, p2pi_call_entries(x, self->x), idx, idx ? count : self->samples);
     else if (self->user.value != NULL)
-        st = P2PI_DOOR_CALL(self, value, x, idx, count, value);
+        st = P2PI_CALL_USER(self, value, x, idx, count, value);
     else
-        st = p2pi_door_lacks(self, "value");
+        st = p2pi_call_lacks(self, "value");
     return st;
 }
 
@@ -88,23 +88,23 @@ p2p_status
 p2p_problem_persample_sumsq(p2p_problem *self, p2p_view x, const size_t *idx, size_t count, p2p_vec s)
 {
     const double weight = self->weight;
-    double *computed = p2pi_door_buffer(s, self->g);
+    double *computed = p2pi_call_buffer(s, self->g);
     p2p_status st;
 
-    if ((st = p2pi_door_shape(self, "x", x.dim, x.type)) != P2P_OK ||
-        (st = p2pi_door_shape(self, "s", s.dim, s.type)) != P2P_OK ||
-        (st = p2pi_door_samples(self, idx, count)) != P2P_OK)
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK ||
+        (st = p2pi_call_shape(self, "s", s.dim, s.type)) != P2P_OK ||
+        (st = p2pi_call_samples(self, idx, count)) != P2P_OK)
         return st;
     if (self->vt == NULL && self->user.persample_sumsq != NULL)
-        return P2PI_DOOR_CALL(self, persample_sumsq, x, idx, count, s);
+        return P2PI_CALL_USER(self, persample_sumsq, x, idx, count, s);
     if (self->vt == NULL || self->samples == 0)
-        return p2pi_door_lacks(self, "gradients of single samples");
-    if ((st = sum_of_squares(self, p2pi_door_entries(x, self->x), idx, count, computed)) != P2P_OK)
+        return p2pi_call_lacks(self, "gradients of single samples");
+    if ((st = sum_of_squares(self, p2pi_call_entries(x, self->x), idx, count, computed)) != P2P_OK)
         return st;
     if (weight != 1)
         p2p_vec_scale((p2p_vec){ computed, s.dim, P2P_F64 }, weight * weight);
     p2p_vec_convert(s, (p2p_view){ computed, s.dim, P2P_F64 });
-    return p2pi_door_finite(self, "the sum of squares", p2p_view_of(s));
+    return p2pi_call_finite(self, "the sum of squares", p2p_view_of(s));
 }
 
 p2p_status
@@ -129,25 +129,25 @@ p2p_problem_accuracy(p2p_problem *self, p2p_view x, double *accuracy)
 {
     p2p_status st;
 
-    if ((st = p2pi_door_shape(self, "x", x.dim, x.type)) != P2P_OK)
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK)
         return st;
     if (self->vt == NULL || self->vt->accuracy == NULL)
-        return p2pi_door_lacks(self, "classes");
-    *accuracy = self->vt->accuracy(self, p2pi_door_entries(x, self->x));
-    return isnan(*accuracy) ? p2pi_door_lacks(self, "classes") : P2P_OK;
+        return p2pi_call_lacks(self, "classes");
+    *accuracy = self->vt->accuracy(self, p2pi_call_entries(x, self->x));
+    return isnan(*accuracy) ? p2pi_call_lacks(self, "classes") : P2P_OK;
 }
 
 p2p_status
 p2p_problem_start(p2p_problem *self, p2p_vec x)
 {
-    double *computed = p2pi_door_buffer(x, self->x);
+    double *computed = p2pi_call_buffer(x, self->x);
     p2p_status st;
 
-    if ((st = p2pi_door_shape(self, "x", x.dim, x.type)) != P2P_OK)
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK)
         return st;
     if (self->vt == NULL || self->vt->start == NULL) {
         p2p_vec_zero(x);
-        if (self->vt == NULL && self->user.start != NULL && (st = P2PI_DOOR_CALL(self, start, x)) != P2P_OK)
+        if (self->vt == NULL && self->user.start != NULL && (st = P2PI_CALL_USER(self, start, x)) != P2P_OK)
             return st;
         return p2p_problem_prox(self, 0, x);
     }
@@ -159,12 +159,12 @@ p2p_problem_start(p2p_problem *self, p2p_vec x)
 p2p_status
 p2p_problem_prox(p2p_problem *self, double step, p2p_vec x)
 {
-    p2p_status st = p2pi_door_shape(self, "x", x.dim, x.type);
+    p2p_status st = p2pi_call_shape(self, "x", x.dim, x.type);
 
     if (st != P2P_OK)
         return st;
     if (self->vt == NULL && self->user.prox != NULL)
-        return P2PI_DOOR_CALL(self, prox, step, x);
+        return P2PI_CALL_USER(self, prox, step, x);
     p2pi_domain_apply(&self->domain, step, x);
     return P2P_OK;
 }
@@ -172,12 +172,12 @@ p2p_problem_prox(p2p_problem *self, double step, p2p_vec x)
 p2p_status
 p2p_problem_regulariser(p2p_problem *self, p2p_view x, double *psi)
 {
-    p2p_status st = p2pi_door_shape(self, "x", x.dim, x.type);
+    p2p_status st = p2pi_call_shape(self, "x", x.dim, x.type);
 
     if (st != P2P_OK)
         return st;
     if (self->vt == NULL && self->user.regulariser != NULL)
-        return P2PI_DOOR_CALL(self, regulariser, x, psi);
+        return P2PI_CALL_USER(self, regulariser, x, psi);
     *psi = p2pi_domain_value(&self->domain, x);
     return P2P_OK;
 }
@@ -187,11 +187,11 @@ p2p_problem_duality_gap(p2p_problem *self, p2p_view z, p2p_view f, double *gap)
 {
     p2p_status st;
 
-    if ((st = p2pi_door_shape(self, "z", z.dim, z.type)) != P2P_OK ||
-        (st = p2pi_door_shape(self, "f", f.dim, f.type)) != P2P_OK)
+    if ((st = p2pi_call_shape(self, "z", z.dim, z.type)) != P2P_OK ||
+        (st = p2pi_call_shape(self, "f", f.dim, f.type)) != P2P_OK)
         return st;
     if (!self->domain.bounded)
-        return p2pi_door_lacks(self, "bounded set");
+        return p2pi_call_lacks(self, "bounded set");
     *gap = p2p_vec_dot(f, z) - p2pi_domain_lowest(&self->domain, f);
     return P2P_OK;
 }

@@ -1,5 +1,5 @@
 /* Finite differences against a problem's own gradient. */
-#include "problem/door.h"
+#include "problem/call_checks.h"
 
 #include "base/fail.h"
 
@@ -78,7 +78,7 @@ p2p_problem_check(p2p_problem *self, p2p_view x, double h, double *worst)
 
     if (!(h > 0) || !isfinite(h))
         return p2p_fail(P2P_EINVAL, "step %g: expected a positive number", h);
-    if ((st = p2pi_door_shape(self, "x", x.dim, x.type)) != P2P_OK)
+    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK)
         return st;
     if ((memory = malloc(2 * bytes)) == NULL)
         return p2pi_fail_memory("gradient check", 2 * bytes);

@@ -7,7 +7,7 @@
 
 #include "base/decimal.h"
 #include "base/fail.h"
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 #include "problem/bound.h"
 #include "problem/linear_losses.h"
 #include "problem/model/model_parts.h"

@@ -1,9 +1,9 @@
 libcore_la_SOURCES += \
-	%D%/consensus.c \
 	%D%/bound.c %D%/bound.h \
+	%D%/call_checks.c %D%/call_checks.h \
+	%D%/consensus.c \
 	%D%/curvature.c \
 	%D%/domain.c %D%/domain.h \
-	%D%/door.c %D%/door.h \
 	%D%/evaluation.c %D%/evaluation.h \
 	%D%/gradient_check.c \
 	%D%/linear.c \
@@ -11,9 +11,6 @@ libcore_la_SOURCES += \
 	%D%/matfac.c \
 	%D%/minibatch.c \
 	%D%/mlp.c \
-	%D%/model/model_arrays.c \
-	%D%/model/model_parts.c %D%/model/model_parts.h \
-	%D%/model/model_scores.c \
 	%D%/problem.c %D%/problem_parts.c %D%/problems.h %D%/problems.def \
 	%D%/prox.c %D%/prox.h %D%/prox_kernels.inc \
 	%D%/random_network.c %D%/random_network.h \
@@ -23,9 +20,12 @@ libcore_la_SOURCES += \
 	%D%/saddle.c \
 	%D%/sensing.c \
 	%D%/softmax.c \
-	%D%/tiny_gan.c
+	%D%/tiny_gan.c \
+	%D%/model/model_arrays.c \
+	%D%/model/model_parts.c %D%/model/model_parts.h \
+	%D%/model/model_scores.c
 
 # The passes through a network, and other long loops.
 libkernels_la_SOURCES += \
-	%D%/quadratic.c \
-	%D%/dense_net.c %D%/dense_net.h %D%/dense_net_passes.inc
+	%D%/dense_net.c %D%/dense_net.h %D%/dense_net_passes.inc \
+	%D%/quadratic.c

@@ -11,7 +11,7 @@
 #include "problem/problems.h"
 
 #include "base/fail.h"
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 
 #include <inttypes.h>
 #include <string.h>

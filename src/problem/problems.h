@@ -19,7 +19,7 @@ enum {
 /**
  * A built-in problem, once per entry of problems.def.
  *
- * Everything is computed in double: a node of floats has its vectors converted at the door, so that its gradient is
+ * Everything is computed in double: a node of floats has its vectors converted in call_checks.c, so that its gradient is
  * the exact one, rounded once. Pointers marked NULL-able say "not offered".
  */
 typedef struct {

@@ -14,7 +14,7 @@ typedef struct {
 } p2pi_prox;
 
 /** What the option's help says is allowed. */
-/** Parentheses around the text are taken off: they protect a comma. @return P2P_EPARSE, P2P_EINVAL: the sentence
+/** Parentheses around the text are taken off: they protect a comma. @return P2P_EPARSE, P2P_EINVAL: the message
  * lists what is allowed. */
 p2p_status p2pi_prox_parse(p2pi_prox *out, p2pi_span text);
 

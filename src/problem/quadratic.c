@@ -1,9 +1,9 @@
 /* f_i(x) = 1/2 (x - c_i)' D_i (x - c_i), D_i diagonal: the theory's test case. x* = sum D_i c_i / sum D_i. */
 #include "problem/problems.h"
 
-#include "base/clones.h"
 #include "base/fail.h"
-#include "base/sum.h"
+#include "base/numeric/clones.h"
+#include "base/numeric/sum.h"
 
 typedef struct {
     double mu, smoothness;

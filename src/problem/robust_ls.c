@@ -9,7 +9,7 @@
 #include "problem/problems.h"
 
 #include "base/fail.h"
-#include "base/lanczos.h"
+#include "base/numeric/lanczos.h"
 #include "problem/model/model_parts.h"
 
 #include <math.h>

@@ -13,7 +13,7 @@
 #include "problem/random_network.h"
 #include "problem/ridge.h"
 
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 
 #include <math.h>
 #include <string.h>

@@ -7,7 +7,7 @@
  */
 #include "problem/problems.h"
 
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 
 #include <math.h>
 #include <string.h>

@@ -12,7 +12,7 @@
 #include "problem/problems.h"
 
 #include "base/fail.h"
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 #include "problem/bound.h"
 #include "problem/model/model_parts.h"
 

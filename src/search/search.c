@@ -1,7 +1,7 @@
 /* A pattern search on a logarithmic grid. Source: Hooke, Jeeves, Journal of the ACM 8(2), 1961. */
 #include "search/search.h"
 
-#include "base/flush.h"
+#include "base/numeric/flush.h"
 #include "search/trials.h"
 
 /* Relative gains of speed that justify a move, and a departure from the formulas. */

@@ -5,7 +5,7 @@
 #ifndef P2PI_CHURN_H
 #define P2PI_CHURN_H
 
-#include "transport/sim_network.h"
+#include "transport/sim/sim_network.h"
 
 typedef enum { P2PI_FAULT_NONE, P2PI_FAULT_KILL, P2PI_FAULT_START } p2pi_fault;
 typedef struct p2pi_churn p2pi_churn;

@@ -36,17 +36,17 @@ struct p2pi_sim_run {
     size_t count, running; /* all nodes; nodes that are present and have not ended */
     actor *actors;
     p2p_status status;
-    char sentence[1024];
+    char message[1024];
 };
 
-/* Keep the first failure, with the sentence in p2p_last_error(). */
+/* Keep the first failure, with the message in p2p_last_error(). */
 static void
 note(p2pi_sim_run *self, p2p_status status)
 {
     if (status == P2P_OK || self->status != P2P_OK)
         return;
     self->status = status;
-    snprintf(self->sentence, sizeof self->sentence, "%s", p2p_last_error());
+    snprintf(self->message, sizeof self->message, "%s", p2p_last_error());
 }
 
 p2p_status
@@ -54,7 +54,7 @@ p2pi_honest_status(const p2pi_machine *machine)
 {
     const p2pi_machine_state state = p2pi_machine_look(machine);
 
-    return state.status == P2P_OK || state.is_byzantine ? P2P_OK : p2p_fail(state.status, "%s", state.sentence);
+    return state.status == P2P_OK || state.is_byzantine ? P2P_OK : p2p_fail(state.status, "%s", state.message);
 }
 
 /* ---- starting a node */
@@ -76,13 +76,13 @@ make_machine(p2pi_sim_run *self, size_t rank, int resume)
     st = p2pi_machine_new(&a->machine, &config,
                           (p2pi_machine_setup){ ++a->session, .pool = self->pool, .board = self->board,
                                                 .processor = p2pi_sim_processor(self->network, (uint32_t)rank) });
-    return st == P2P_OK && config.on_health != NULL ? p2pi_machine_watch(a->machine) : st;
+    return st == P2P_OK && config.on_health != NULL ? p2pi_machine_health_record(a->machine) : st;
 }
 
 static p2p_status
 join(p2pi_sim_run *self, size_t rank)
 {
-    p2p_neighbourhood near = p2p_topology_at(self->config.swarm->plan->topology, rank);
+    p2p_neighbourhood near = p2p_topology_at(self->config.swarm->layout->topology, rank);
     p2pi_link_client client = p2pi_machine_client(self->actors[rank].machine);
     p2pi_link *link = p2pi_sim_join(self->network, (uint32_t)rank, near.degree, near.peers, &client);
 
@@ -217,7 +217,7 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
     p2p_status st;
 
     *out = NULL;
-    if ((st = p2pi_swarm_plan(config->swarm)) != P2P_OK)
+    if ((st = p2pi_swarm_layout(config->swarm)) != P2P_OK)
         return st;
     if ((*out = self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("sim", sizeof *self);
@@ -225,14 +225,14 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
     self->problem_of = problem_of;
     self->links = *links;
     self->stop = stop ? stop : &never;
-    self->count = p2p_topology_size(config->swarm->plan->topology);
+    self->count = p2p_topology_size(config->swarm->layout->topology);
     if (links->churn > 0 && links->latency + links->compute == 0)
         st = p2p_fail(P2P_EINVAL, "sim: churn needs time to pass: give latency or compute");
     else if (links->slow > 1 && links->compute + links->cpu == 0)
         st = p2p_fail(P2P_EINVAL, "sim: slow=%g has no effect: give compute or cpu", links->slow);
     else if ((self->actors = calloc(self->count, sizeof *self->actors)) == NULL)
         st = p2pi_fail_memory("sim", self->count * sizeof *self->actors);
-    else if ((st = p2pi_board_for(&self->board, config->byzantine, config->swarm->plan->topology)) == P2P_OK &&
+    else if ((st = p2pi_board_for(&self->board, config->byzantine, config->swarm->layout->topology)) == P2P_OK &&
              (st = p2pi_pool_new(&self->pool)) == P2P_OK &&
              (st = p2pi_sim_new(&self->network, self->count, links, seed)) == P2P_OK)
         st = start_all(self);
@@ -265,7 +265,7 @@ p2p_status
 p2pi_sim_run_status(const p2pi_sim_run *self)
 {
     if (self->status != P2P_OK)
-        return p2p_fail(self->status, "%s", self->sentence);
+        return p2p_fail(self->status, "%s", self->message);
     if (p2pi_sim_failed(self->network))
         return p2p_fail(P2P_ENOMEM, "sim: no memory for a message");
     return P2P_OK;

@@ -3,7 +3,7 @@
 #define P2PI_SIM_RUN_H
 
 #include "node/machine.h"
-#include "transport/sim_network.h"
+#include "transport/sim/sim_network.h"
 
 typedef struct p2pi_sim_run p2pi_sim_run;
 
@@ -11,7 +11,7 @@ typedef struct p2pi_sim_run p2pi_sim_run;
 typedef p2p_status p2pi_problem_of(void *user, size_t rank, p2p_problem **out);
 /** Call this function of the program, and check its result. */
 p2p_status p2pi_problem_from(p2pi_problem_of *problem_of, void *user, size_t rank, p2p_problem **out);
-/** The status of a node, with its sentence. The failure of a Byzantine node does not count. */
+/** The status of a node, with its message. The failure of a Byzantine node does not count. */
 p2p_status p2pi_honest_status(const p2pi_machine *machine);
 
 /** stop: not 0 asks every node to stop; NULL: never. */
@@ -23,7 +23,7 @@ void p2pi_sim_run_destroy(p2pi_sim_run **self);
 int p2pi_sim_run_step(p2pi_sim_run *self);
 /** The node of the last event. */
 size_t p2pi_sim_run_last(const p2pi_sim_run *self);
-/** The first failure, if any; the sentence is set. */
+/** The first failure, if any; the message is set. */
 p2p_status p2pi_sim_run_status(const p2pi_sim_run *self);
 
 /** A node, or NULL while it is killed. */

@@ -50,11 +50,11 @@ p2p_simulator_destroy(p2p_simulator **self)
 static p2p_status
 check_place(const p2p_simulator *self, p2p_swarm *swarm, size_t rank)
 {
-    const p2p_status st = p2pi_swarm_plan(swarm);
+    const p2p_status st = p2pi_swarm_layout(swarm);
 
     if (st != P2P_OK)
         return st;
-    if (p2p_swarm_size(swarm) != self->count || (self->topology != 0 && swarm->plan->hash != self->topology))
+    if (p2p_swarm_size(swarm) != self->count || (self->topology != 0 && swarm->layout->hash != self->topology))
         return p2p_fail(P2P_EINVAL, "simulator: node %zu: expected one topology of %zu nodes for all", rank,
                         self->count);
     if (rank >= self->count || self->nodes[rank] != NULL)
@@ -76,7 +76,7 @@ p2p_simulator_node(p2p_simulator *self, p2p_node **out, const p2p_node_config *g
         (st = check_place(self, config.swarm, config.rank)) != P2P_OK ||
         (st = p2pi_node_new(out, &config, self->network)) != P2P_OK)
         return st;
-    self->topology = config.swarm->plan->hash;
+    self->topology = config.swarm->layout->hash;
     self->nodes[config.rank] = *out;
     (*out)->listed = &self->nodes[config.rank];
     return P2P_OK;

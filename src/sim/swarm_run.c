@@ -9,8 +9,8 @@
 #include "node/drive.h"
 #include "sim/sim_run.h"
 #include "swarm/description.h"
-#include "transport/zmq_link.h"
-#include "transport/zmq_socket.h"
+#include "transport/zmq/zmq_link.h"
+#include "transport/zmq/zmq_socket.h"
 
 #include <math.h>
 #include <pthread.h>
@@ -102,7 +102,7 @@ make_hand(crew *c, size_t rank, p2pi_problem_of *problem_of)
     config.problem = h->problem;
     if ((st = p2pi_machine_new(&h->driver.machine, &config,
                                (p2pi_machine_setup){ .session = 1, .board = c->board })) != P2P_OK ||
-        (config.on_health != NULL && (st = p2pi_machine_watch(h->driver.machine)) != P2P_OK) ||
+        (config.on_health != NULL && (st = p2pi_machine_health_record(h->driver.machine)) != P2P_OK) ||
         (rank == 0 && (st = p2pi_machine_rehearse(h->driver.machine, &h->driver.limits)) != P2P_OK))
         return st;
     return p2pi_drive_open(&h->driver, &config, c->context);
@@ -178,13 +178,13 @@ run_threads(const p2p_node_config *config, p2pi_problem_of *problem_of, volatile
     size_t sockets;
     p2p_status st;
 
-    if ((st = p2pi_swarm_plan(config->swarm)) != P2P_OK)
+    if ((st = p2pi_swarm_layout(config->swarm)) != P2P_OK)
         return st;
-    c.count = p2p_topology_size(config->swarm->plan->topology);
+    c.count = p2p_topology_size(config->swarm->layout->topology);
     if ((c.hands = calloc(c.count, sizeof *c.hands)) == NULL)
         return p2pi_fail_memory("swarm", c.count * sizeof *c.hands);
-    st = p2pi_board_for(&c.board, config->byzantine, config->swarm->plan->topology);
-    sockets = c.count + 2 * p2p_topology_edges(config->swarm->plan->topology) + 16;
+    st = p2pi_board_for(&c.board, config->byzantine, config->swarm->layout->topology);
+    sockets = c.count + 2 * p2p_topology_edges(config->swarm->layout->topology) + 16;
     if (st == P2P_OK)
         st = p2pi_zmq_context(&c.context, sockets, sockets);
     for (size_t i = 0; i < c.count && st == P2P_OK; i++)

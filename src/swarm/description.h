@@ -1,10 +1,10 @@
-/* The content of a swarm description: the values of its keys, its nodes, and its plan. */
+/* The content of a swarm description: the values of its keys, its nodes, and its layout. */
 #ifndef P2PI_DESCRIPTION_H
 #define P2PI_DESCRIPTION_H
 
 #include <p2popt/swarm.h>
 
-#include "swarm/plan.h"
+#include "swarm/layout.h"
 
 /** The values of p2p_swarm_options(). */
 typedef struct {
@@ -35,7 +35,7 @@ struct p2p_swarm {
     char *path;                             /* of the file; NULL: none */
     p2pi_member *members;
     size_t count, capacity;
-    p2pi_plan *plan; /* once built, the description is fixed */
+    p2pi_layout *layout; /* once built, the description is fixed */
 };
 
 /** Return P2P_EPARSE for an unknown key. The error suggests a key, or a name of the list `further`. */
@@ -44,8 +44,8 @@ p2p_status p2pi_swarm_unknown(const char *key, const char *further);
 /** Read a description from text. path appears in errors. */
 p2p_status p2pi_swarm_parse(p2p_swarm **out, const char *path, const uint8_t *text, size_t len);
 
-/** Build the plan, unless it exists. */
-p2p_status p2pi_swarm_plan(p2p_swarm *self);
+/** Build the layout, unless it exists. */
+p2p_status p2pi_swarm_layout(p2p_swarm *self);
 
 /** As p2p_swarm_tolerated. P2P_ENOMEM. */
 p2p_status p2pi_swarm_tolerance(const p2p_swarm *self, size_t *f);

@@ -2,7 +2,7 @@ libcore_la_SOURCES += \
 	%D%/catalogue.c %D%/catalogue.h \
 	%D%/description.h \
 	%D%/granularity.c %D%/granularity.h \
-	%D%/plan.c %D%/plan.h \
+	%D%/layout.c %D%/layout.h \
 	%D%/swarm.c \
 	%D%/swarm_file.c \
 	%D%/thread_count.c %D%/thread_count.h

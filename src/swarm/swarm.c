@@ -129,7 +129,7 @@ p2p_swarm_destroy(p2p_swarm **self)
         free((*self)->members[i].endpoint);
     free((*self)->members);
     free((*self)->path);
-    p2pi_plan_destroy(&(*self)->plan);
+    p2pi_layout_destroy(&(*self)->layout);
     free(*self);
     *self = NULL;
 }
@@ -139,7 +139,7 @@ fixed(const p2p_swarm *self)
 {
     if (self == NULL)
         return p2pi_fail_null("swarm");
-    if (self->plan == NULL)
+    if (self->layout == NULL)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL, "swarm: the description is in use and cannot be changed");
 }
@@ -342,7 +342,7 @@ p2p_swarm_size(const p2p_swarm *self)
 {
     if (self == NULL)
         return 0;
-    return self->count == 0 && self->plan != NULL ? p2p_topology_size(self->plan->topology) : self->count;
+    return self->count == 0 && self->layout != NULL ? p2p_topology_size(self->layout->topology) : self->count;
 }
 
 /* A node with one neighbour, such as a worker of a star, confirms nothing and does not count. */
@@ -352,10 +352,10 @@ p2pi_swarm_tolerance(const p2p_swarm *self, size_t *f)
     const p2p_status st = p2pi_aggregator_tolerance(self->values.aggregator.s, 0, f);
     size_t fewest = 0;
 
-    if (st != P2P_OK || *f == 0 || self->plan == NULL)
+    if (st != P2P_OK || *f == 0 || self->layout == NULL)
         return st;
     for (size_t rank = 0; rank < p2p_swarm_size(self); rank++) {
-        const size_t degree = p2p_topology_at(self->plan->topology, rank).degree;
+        const size_t degree = p2p_topology_at(self->layout->topology, rank).degree;
 
         if (degree > 1 && (fewest == 0 || degree < fewest))
             fewest = degree;
@@ -401,9 +401,9 @@ p2pi_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank)
 }
 
 p2p_status
-p2pi_swarm_plan(p2p_swarm *self)
+p2pi_swarm_layout(p2p_swarm *self)
 {
-    return self->plan != NULL ? P2P_OK : p2pi_plan_new(&self->plan, self);
+    return self->layout != NULL ? P2P_OK : p2pi_layout_new(&self->layout, self);
 }
 
 p2p_status
@@ -413,7 +413,7 @@ p2p_swarm_topology(p2p_swarm *self, const p2p_topology **out)
 
     if (self == NULL || out == NULL)
         return p2pi_fail_null(__func__);
-    st = p2pi_swarm_plan(self);
-    *out = st == P2P_OK ? self->plan->topology : NULL;
+    st = p2pi_swarm_layout(self);
+    *out = st == P2P_OK ? self->layout->topology : NULL;
     return st;
 }

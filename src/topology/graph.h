@@ -36,7 +36,7 @@ void p2pi_topology_close_rows(p2p_topology *self);
 /** Sum of the weights of row i in NumPy's order of a dense row with w_ii = 0 (pairwise, blocks of 128). */
 double p2pi_topology_row_sum(const p2p_topology *self, size_t i);
 
-/** Weights > 0 and finite, rows that sum to 1 within 1e-12, no eigenvalue below -1. `what` begins the sentence. */
+/** Weights > 0 and finite, rows that sum to 1 within 1e-12, no eigenvalue below -1. `what` begins the message. */
 p2p_status p2pi_topology_check_weights(const p2p_topology *self, const char *what);
 
 /** Position of edge (u, v) in the arrays, or SIZE_MAX. */

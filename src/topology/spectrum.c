@@ -10,8 +10,8 @@
 #include "topology/graph.h"
 
 #include "base/fail.h"
-#include "base/lanczos.h"
-#include "base/sum.h"
+#include "base/numeric/lanczos.h"
+#include "base/numeric/sum.h"
 
 #include <lapacke.h>
 #include <math.h>

@@ -69,7 +69,7 @@ allocate(p2p_topology *self, size_t nodes, size_t entries)
  * above i: ascending without a further sort.
  */
 static void
-deal(p2p_topology *self, const p2pi_edges *edges, const uint32_t *order, size_t kept)
+distribute(p2p_topology *self, const p2pi_edges *edges, const uint32_t *order, size_t kept)
 {
     size_t *start = self->start;
 
@@ -138,7 +138,7 @@ fill(p2p_topology *self, p2pi_edges *edges, uint32_t *order)
         (st = merge(edges, order, &kept, &loops, &merged)) != P2P_OK ||
         (st = allocate(self, edges->nodes, 2 * kept)) != P2P_OK)
         return st;
-    deal(self, edges, order, kept);
+    distribute(self, edges, order, kept);
     if (edges->weights != NULL && (st = take_weights(self, edges, order, kept)) != P2P_OK)
         return st;
     self->names = edges->names;

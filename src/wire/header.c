@@ -109,7 +109,7 @@ p2pi_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
         return p2p_fail(P2P_EPROTO, "message of kind %u: expected 1 to %d", (unsigned)kind, P2PI_KIND_END - 1);
     if (type > P2P_F64)
         return p2p_fail(P2P_EPROTO, "%s: element type %u: expected 0 or 1", p2pi_kind_name(kind), (unsigned)type);
-    if (out->flags & ~(unsigned)(P2PI_FLAG_ASKED | (kind == P2PI_DATA ? P2PI_FLAG_SQUEEZED : 0)))
+    if (out->flags & ~(unsigned)(P2PI_FLAG_ASKED | (kind == P2PI_DATA ? P2PI_FLAG_ZSTD : 0)))
         return p2p_fail(P2P_EPROTO, "%s: flags %#x: expected 0 or 1%s", p2pi_kind_name(kind), out->flags,
                         kind == P2PI_DATA ? ", 2 or 3" : "");
     if (payload != (uint32_t)(len - P2PI_HEADER_BYTES))

@@ -45,7 +45,7 @@ uint64_t p2pi_hello_fingerprint(const p2pi_hello *self);
  * @param ours     made by p2pi_hello_add and p2pi_hello_close.
  * @param names    of our columns, as given to p2pi_hello_close.
  * @param us, them names of the two nodes, for the error.
- * @return P2P_OK; P2P_EREFUSED: the sentence names the first field or column that differs; P2P_EPROTO: theirs is no
+ * @return P2P_OK; P2P_EREFUSED: the message names the first field or column that differs; P2P_EPROTO: theirs is no
  * such list.
  */
 p2p_status p2pi_hello_compare(const uint8_t *ours, size_t ours_len, const char *const *names, const char *us,

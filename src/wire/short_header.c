@@ -78,7 +78,7 @@ p2pi_short_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
     out->stage = bytes[0] & 1 ? (uint8_t)read_varint(&r, UINT8_MAX) : 0;
     out->doublings = bytes[0] & 2 ? (uint8_t)read_varint(&r, UINT8_MAX) : 0;
     out->slot = bytes[0] & 4 ? (uint16_t)read_varint(&r, UINT16_MAX) : 0;
-    out->flags = bytes[0] & 8 ? read_varint(&r, P2PI_FLAG_ASKED | P2PI_FLAG_SQUEEZED) : 0;
+    out->flags = bytes[0] & 8 ? read_varint(&r, P2PI_FLAG_ASKED | P2PI_FLAG_ZSTD) : 0;
     out->payload = p2pi_reader_left(&r);
     if (r.failed || out->payload > PAYLOAD_MAX)
         return p2p_fail(P2P_EPROTO, "message of %zu bytes with an invalid short header", len);

@@ -118,7 +118,7 @@ encode(point *p)
     return st;
 }
 
-/* A format with a short range may refuse tiny or large numbers: then only the sentence matters. */
+/* A format with a short range may refuse tiny or large numbers: then only the message matters. */
 static int
 encodes(point *p, int kind)
 {
@@ -272,7 +272,7 @@ try_nonfinite(size_t spec, size_t dim, p2p_dtype type)
 {
     static const double bad[] = { NAN, INFINITY, -INFINITY };
     point p = open_point(spec, dim, type);
-    char sentence[64];
+    char message[64];
 
     for (int b = 0; b < 3; b++) {
         size_t at = p.x.dim / 2;
@@ -280,8 +280,8 @@ try_nonfinite(size_t spec, size_t dim, p2p_dtype type)
         draw(GAUSS, p.x.dim, p.x.type, 6);
         p2p_vec_set(p.x, at, bad[b]);
         p2p_vec_set(p.x, p.x.dim - 1, bad[b]);
-        snprintf(sentence, sizeof sentence, "entry %zu is not finite", at);
-        ck_fails(encode(&p), P2P_EINVAL, sentence);
+        snprintf(message, sizeof message, "entry %zu is not finite", at);
+        ck_fails(encode(&p), P2P_EINVAL, message);
     }
     p2p_compressor_destroy(&p.c);
 }

@@ -41,7 +41,7 @@ end(p2p_end expected)
     for (size_t i = 0; i < c.n; i++) {
         const double excess = excess_of(&c.seen, i, c.n);
 
-        ck_said(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.sentence[i]);
+        ck_said(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.message[i]);
         ck_said(&c.seen, c.seen.end[i] == expected, "node %zu ended by %d", i, (int)c.seen.end[i]);
         ck_said(&c.seen, excess <= goal, "node %zu: f - f* is %g", i, excess);
     }

@@ -3,7 +3,7 @@
  * optimum of their own; what it makes its neighbours hold stays within the bound of p2popt-node(1).
  */
 #include "processes.h"
-#include "wire/seal.h"
+#include "wire/signed_digest.h"
 
 #include <arpa/inet.h>
 #include <signal.h>
@@ -35,7 +35,7 @@ expect_honest_end(void)
     for (size_t i = 0; i < N; i++) {
         if (i == ATTACKER)
             continue;
-        ck_said(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.sentence[i]);
+        ck_said(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.message[i]);
         ck_said(&c.seen, distance_of(&c.seen, i, N, honest) <= 1e-4, "node %zu is %g from the optimum", i,
                 distance_of(&c.seen, i, N, honest));
         ck_said(&c.seen, c.memory[i] <= c.memory[0] + 4096, "node %zu has held %ld KiB, node 0 %ld", i, c.memory[i],
@@ -98,7 +98,7 @@ START_TEST(strangers_that_say_nothing_hold_up_nobody)
     crowd_start_all(&c);
     crowd_until_over(&c);
     for (size_t i = 0; i < N; i++) {
-        ck_said(&c.seen, c.status[i] == P2P_OK && c.seen.round[i] == 300, "node %zu: %s", i, c.sentence[i]);
+        ck_said(&c.seen, c.status[i] == P2P_OK && c.seen.round[i] == 300, "node %zu: %s", i, c.message[i]);
         for (size_t k = 0; k < IDLE; k++)
             close(idle[i][k]);
     }
@@ -119,7 +119,8 @@ static const struct {
 static void
 expect_proof(size_t rank)
 {
-    uint8_t secret[P2PI_SIGNING_SECRET], key[P2PI_SIGNING_PUBLIC], bytes[P2PI_SEAL_TEXT], text[2][P2PI_SEAL_TEXT];
+    uint8_t secret[P2PI_SIGNING_SECRET], key[P2PI_SIGNING_PUBLIC], bytes[P2PI_SIGNED_DIGEST_TEXT],
+        text[2][P2PI_SIGNED_DIGEST_TEXT];
     unsigned long long len = 0;
 
     ck_ok(p2pi_signing_keys(&c.identity[0], secret, key));
@@ -216,7 +217,7 @@ run_five(const oddity *member)
     crowd_until_over(&c);
     for (size_t i = 0; i < 5; i++)
         ck_said(&c.seen, i == ATTACKER || (c.seen.end[i] == P2P_END_ROUNDS && c.seen.round[i] == 24), "node %zu: %s",
-                i, c.sentence[i]);
+                i, c.message[i]);
     crowd_finish(&c);
 }
 

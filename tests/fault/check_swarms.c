@@ -12,7 +12,7 @@ static crowd c;
 static void
 expect_ok(size_t rank)
 {
-    ck_said(&c.seen, c.status[rank] == P2P_OK, "node %zu: %s", rank, c.sentence[rank]);
+    ck_said(&c.seen, c.status[rank] == P2P_OK, "node %zu: %s", rank, c.message[rank]);
 }
 
 /* All came to this end, after one round, near the optimum of the marked nodes. */
@@ -265,9 +265,9 @@ START_TEST(a_key_that_is_not_in_the_swarm_is_refused)
     while (!c.over[2])
         crowd_listen(&c);
     ck_assert_int_eq(c.status[2], P2P_EREFUSED);
-    ck_said(&c.seen, strstr(c.sentence[2], "its swarm description does not have this node's key") != NULL, "%s",
-            c.sentence[2]);
-    ck_said(&c.seen, strstr(c.sentence[2], "node 2: refused by node ") != NULL, "%s", c.sentence[2]);
+    ck_said(&c.seen, strstr(c.message[2], "its swarm description does not have this node's key") != NULL, "%s",
+            c.message[2]);
+    ck_said(&c.seen, strstr(c.message[2], "node 2: refused by node ") != NULL, "%s", c.message[2]);
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
     expect(NULL, P2P_END_ROUNDS, 1e-3);
@@ -289,10 +289,10 @@ START_TEST(another_compressor_is_refused_by_name)
     while (!c.over[2])
         crowd_listen(&c);
     ck_assert_int_eq(c.status[2], P2P_EREFUSED);
-    ck_said(&c.seen, strstr(c.sentence[2], "node 2: refused by node ") != NULL, "%s", c.sentence[2]);
-    ck_said(&c.seen, strstr(c.sentence[2], "compressor differs: node ") != NULL, "%s", c.sentence[2]);
-    ck_said(&c.seen, strstr(c.sentence[2], "\"qinf:bits=3\"") != NULL, "%s", c.sentence[2]);
-    ck_said(&c.seen, strstr(c.sentence[2], "\"qinf:bits=4\"") != NULL, "%s", c.sentence[2]);
+    ck_said(&c.seen, strstr(c.message[2], "node 2: refused by node ") != NULL, "%s", c.message[2]);
+    ck_said(&c.seen, strstr(c.message[2], "compressor differs: node ") != NULL, "%s", c.message[2]);
+    ck_said(&c.seen, strstr(c.message[2], "\"qinf:bits=3\"") != NULL, "%s", c.message[2]);
+    ck_said(&c.seen, strstr(c.message[2], "\"qinf:bits=4\"") != NULL, "%s", c.message[2]);
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
     expect(NULL, P2P_END_ROUNDS, 1e-3);
@@ -315,7 +315,7 @@ START_TEST(a_running_swarm_refuses_at_once)
     while (!c.over[3])
         crowd_listen(&c);
     ck_assert_int_eq(c.status[3], P2P_EREFUSED);
-    ck_said(&c.seen, strstr(c.sentence[3], "seed differs: node ") != NULL, "%s", c.sentence[3]);
+    ck_said(&c.seen, strstr(c.message[3], "seed differs: node ") != NULL, "%s", c.message[3]);
     crowd_until_over(&c);
     expect(present, P2P_END_TOLERANCE, 1e-2);
     crowd_finish(&c);
@@ -332,10 +332,10 @@ START_TEST(who_is_missing_is_named)
     for (size_t i = 0; i < 5; i++)
         if (i != 3) {
             ck_assert_int_eq(c.status[i], P2P_ETIMEDOUT);
-            ck_said(&c.seen, strstr(c.sentence[i], "the swarm is not complete after 1 s: node ") != NULL, "%s",
-                    c.sentence[i]);
+            ck_said(&c.seen, strstr(c.message[i], "the swarm is not complete after 1 s: node ") != NULL, "%s",
+                    c.message[i]);
         }
-    ck_said(&c.seen, strstr(c.sentence[2], c.endpoint[3]) != NULL, "%s", c.sentence[2]);
+    ck_said(&c.seen, strstr(c.message[2], c.endpoint[3]) != NULL, "%s", c.message[2]);
     crowd_finish(&c);
 }
 END_TEST
@@ -365,8 +365,8 @@ START_TEST(two_nodes_minus_one_says_so)
     crowd_signal(&c, 1, SIGKILL);
     crowd_until_over(&c);
     ck_assert_int_eq(c.status[0], P2P_ETIMEDOUT);
-    ck_said(&c.seen, strstr(c.sentence[0], "node 0: no neighbour is left after round ") != NULL, "%s", c.sentence[0]);
-    ck_said(&c.seen, strstr(c.sentence[0], "node 1: ") != NULL, "%s", c.sentence[0]);
+    ck_said(&c.seen, strstr(c.message[0], "node 0: no neighbour is left after round ") != NULL, "%s", c.message[0]);
+    ck_said(&c.seen, strstr(c.message[0], "node 1: ") != NULL, "%s", c.message[0]);
     crowd_finish(&c);
 }
 END_TEST

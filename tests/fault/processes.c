@@ -4,7 +4,7 @@
 #include "node/drive.h"
 #include "node/protocol/components.h"
 #include "swarm/description.h"
-#include "transport/zmq_link.h"
+#include "transport/zmq/zmq_link.h"
 
 #include <arpa/inet.h>
 #include <cblas.h>
@@ -178,7 +178,7 @@ spoil_vectors(const p2p_node_config *config, const oddity *odd)
     p2pi_machine_attach(driver.machine, spoiler_link(is_byzantine));
     p2pi_drive(&driver);
     if ((st = p2pi_machine_look(driver.machine).status) != P2P_OK)
-        p2p_fail(st, "%s", p2pi_machine_look(driver.machine).sentence);
+        p2p_fail(st, "%s", p2pi_machine_look(driver.machine).message);
     spoiler_destroy(is_byzantine);
     p2pi_machine_destroy(&driver.machine);
     p2pi_zmq_close(&driver.link);
@@ -430,7 +430,7 @@ crowd_listen(crowd *c)
         if (n.end != P2P_END_NONE) /* a node that ends before its first round sends no report */
             c->seen.end[n.rank] = n.end;
         c->status[n.rank] = n.status;
-        memcpy(c->sentence[n.rank], n.line, sizeof n.line);
+        memcpy(c->message[n.rank], n.line, sizeof n.line);
     }
 }
 
@@ -454,7 +454,7 @@ void
 crowd_until_round(crowd *c, size_t rank, uint32_t round)
 {
     while (c->round[rank] < round) {
-        ck_said(&c->seen, !c->over[rank], "node %zu is over before round %u: %s", rank, round, c->sentence[rank]);
+        ck_said(&c->seen, !c->over[rank], "node %zu is over before round %u: %s", rank, round, c->message[rank]);
         crowd_listen(c);
     }
 }

@@ -19,7 +19,7 @@ typedef struct {
     size_t absent;
     uint64_t bits;
     double x[SWARM_DIM];
-    char line[512]; /* of the log, or the sentence of the result */
+    char line[512]; /* of the log, or the message of the result */
     int leaked;     /* descriptors and threads that a node has left in its process */
     long memory;    /* the most that its process has held so far, in KiB */
     size_t orders;  /* that the relay has taken */
@@ -41,7 +41,7 @@ typedef struct {
     size_t absent[SWARM_MOST];  /* neighbours, in the same report */
     outcome seen;
     p2p_status status[SWARM_MOST];
-    char sentence[SWARM_MOST][512];
+    char message[SWARM_MOST][512];
     int over[SWARM_MOST]; /* its result is in */
     long memory[SWARM_MOST];
     pid_t relay; /* 0: nodes reach each other directly */

@@ -1,7 +1,7 @@
 #include "spoiler.h"
 
 #include "wire/header.h"
-#include "wire/seal.h"
+#include "wire/signed_digest.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -139,11 +139,11 @@ record(size_t neighbour, const p2pi_packet *packet)
 static int
 forwards_seals(const struct recording *r, const p2pi_header *h)
 {
-    p2pi_seal seals[P2PI_SEALS_MOST];
+    p2pi_signed_digest seals[P2PI_SIGNED_DIGESTS_MAX];
     size_t count;
 
-    return h->kind == P2PI_SEAL &&
-           p2pi_seals_read(r->bytes + P2PI_HEADER_BYTES, h->payload, SIZE_MAX, seals, &count) == P2P_OK &&
+    return h->kind == P2PI_SIGNED_DIGESTS &&
+           p2pi_signed_digests_read(r->bytes + P2PI_HEADER_BYTES, h->payload, SIZE_MAX, seals, &count) == P2P_OK &&
            seals->rank != h->sender;
 }
 

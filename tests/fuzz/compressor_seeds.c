@@ -27,7 +27,7 @@ demand(int holds, const char *what)
     exit(1);
 }
 
-/* Letters and digits of a spec, for a file name. */
+/* Messages and digits of a spec, for a file name. */
 static void
 slug_of(const char *spec, char *slug)
 {

@@ -1,5 +1,5 @@
 /* Checkpoints of a node: as they stand, then with the length and the sum that belong to them. */
-#include "node/components/checkpoint.h"
+#include "node/state/checkpoint_file.h"
 
 #include "base/cursor.h"
 

@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 /* What every message must have to be looked at, and the fuzzer cannot find. */
 static void
-seal(const p2pi_packet *own, uint32_t sender, letter *l)
+seal(const p2pi_packet *own, uint32_t sender, message *l)
 {
     p2pi_header h = { .kind = l->packet->bytes[5] };
     uint8_t fixed[P2PI_HEADER_BYTES];
@@ -30,13 +30,13 @@ seal(const p2pi_packet *own, uint32_t sender, letter *l)
 }
 
 /* own: the hello that the node has sent. */
-static letter
-write_letter(post_office *office, const p2pi_packet *own, unsigned how, const uint8_t *bytes, size_t len)
+static message
+write_message(post_office *office, const p2pi_packet *own, unsigned how, const uint8_t *bytes, size_t len)
 {
     p2pi_link *link = &office->link[WIRE_NODE].base;
     const int hello = (how & WIRE_HELLO) && len >= P2PI_HEADER_BYTES;
     const size_t whole = hello ? own->len : len;
-    letter l = { how & WIRE_FROM_2 ? 2 : 0, WIRE_NODE, link->vt->packet(link, whole) };
+    message l = { how & WIRE_FROM_2 ? 2 : 0, WIRE_NODE, link->vt->packet(link, whole) };
 
     if (l.packet == NULL)
         abort();
@@ -53,7 +53,7 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     static p2p_swarm *swarm;
     static post_office office;
-    letter hello;
+    message hello;
 
     if (swarm == NULL)
         swarm = wire_swarm();
@@ -63,7 +63,7 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     while (len >= WIRE_FRONT) {
         const size_t said = bytes[1] | (size_t)bytes[2] << 8,
                      there = said < len - WIRE_FRONT ? said : len - WIRE_FRONT;
-        letter l = write_letter(&office, hello.packet, bytes[0], bytes + WIRE_FRONT, there);
+        message l = write_message(&office, hello.packet, bytes[0], bytes + WIRE_FRONT, there);
 
         office_wait(&office, office.now + (bytes[0] >> WIRE_TIME) * WIRE_TICK);
         office_deliver(&office, &l);

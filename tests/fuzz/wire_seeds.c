@@ -16,7 +16,7 @@ demand(int holds, const char *what)
 }
 
 static void
-record(FILE *out, const letter *l)
+record(FILE *out, const message *l)
 {
     const int hello = l->packet->bytes[5] == P2PI_HELLO;
     const size_t len = hello ? P2PI_HEADER_BYTES : l->packet->len;
@@ -44,7 +44,7 @@ play(const char *folder, const char *name, uint32_t rounds, uint32_t restart)
         if (office.count == 0)
             office_wait(&office, office_due(&office));
         else {
-            letter l = office_take(&office, 0);
+            message l = office_take(&office, 0);
 
             if (l.to == WIRE_NODE)
                 record(out, &l);

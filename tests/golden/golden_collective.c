@@ -125,7 +125,7 @@ run_round(swarm *s, p2p_env env, const json_t *inputs)
     if (collective_round(s->c, s->nodes, x, env, y, NULL, look, s) != P2P_OK)
         s->why = p2p_last_error();
     for (size_t j = 0; j < s->nodes && s->why == NULL; j++) {
-        const p2pi_plan *plan = &p2pi_compressor_codec(s->c[j])->plan;
+        const p2pi_layout *plan = &p2pi_compressor_codec(s->c[j])->plan;
 
         compare(s, s->dim, s->y[j], json_object_get(s->record, "out"), "the result differs");
         if (s->kind->memory != NULL)

@@ -62,7 +62,7 @@ has_ended(const episode *self)
     return 1;
 }
 
-/* Returns P2P_ETIMEDOUT without a sentence if no event is left. */
+/* Returns P2P_ETIMEDOUT without a message if no event is left. */
 static p2p_status
 run_for(episode *self, double seconds)
 {

@@ -1,7 +1,7 @@
 #include "faults.h"
 
-#include "node/components/checkpoint.h"
 #include "node/protocol/components.h"
+#include "node/state/checkpoint_file.h"
 
 #include <errno.h>
 #include <math.h>

@@ -1,6 +1,6 @@
 #include "invariants.h"
 
-#include "collective/sum_gossip.h"
+#include "collective/gossip/sum_gossip.h"
 #include "engine/engine_state.h"
 #include "node/protocol/components.h"
 
@@ -34,7 +34,7 @@ listens(const p2pi_machine *m)
 static int
 claims(edge_end a, edge_end b)
 {
-    const p2pi_facts *node = &a.machine->node;
+    const p2pi_node_state *node = &a.machine->node;
 
     return node->edges[a.i].standing == P2PI_LIVE && node->sessions[a.i].number == b.machine->node.session &&
            node->round == b.machine->node.round && a.machine->run.hops == b.machine->run.hops;
@@ -58,7 +58,7 @@ are_opposite(size_t dim, const double *a, const double *b)
 static p2p_status
 check_edge(edge_end a, edge_end b)
 {
-    const p2pi_facts *node = &a.machine->node;
+    const p2pi_node_state *node = &a.machine->node;
 
     if (!claims(a, b) || !claims(b, a))
         return P2P_OK;
@@ -79,7 +79,7 @@ check_edge(edge_end a, edge_end b)
 }
 
 static int
-is_sum_of_live_edges(const p2pi_facts *node, const p2pi_state *s)
+is_sum_of_live_edges(const p2pi_node_state *node, const p2pi_state *s)
 {
     for (size_t k = 0; k < s->first.dim; k++) {
         double rest = entries(s, node->near.degree)[k], size = 1;
@@ -188,7 +188,7 @@ check_sums(const world *w, const p2pi_machine *m)
 static p2p_status
 check_state(const world *w, const p2pi_machine *m)
 {
-    const p2pi_facts *node = &m->node;
+    const p2pi_node_state *node = &m->node;
     p2p_status st = P2P_OK;
 
     for (const p2pi_state *s = states_of(m); s != NULL && node->tolerated == 0; s = s->next)
@@ -214,7 +214,7 @@ invariants_check(const world *w, size_t site)
         return P2P_OK;
     if (m->end.reason == P2P_END_FAILED || (m->end.reason != P2P_END_NONE && !w->stop))
         return p2p_fail(P2P_EPROTO, "site %zu has ended in round %u: %s", site, m->node.round,
-                        p2pi_machine_look(m).sentence);
+                        p2pi_machine_look(m).message);
     if (!listens(m) || (m->run.waits_since != m->node.now && m->node.graph.changed_at != m->node.now))
         return P2P_OK;
     return summed(m) != NULL ? check_sums(w, m) : check_state(w, m);
@@ -251,7 +251,7 @@ invariants_describe(const world *w)
             if (e->standing != P2PI_LIVE || p2pi_inbox_waits(m->inbox, i))
                 p2pi_node_log(&m->node, 3,
                               "at the end: lacks node %u: met %d, standing %d, restore %d, attempt %u: %s",
-                              m->node.near.peers[i], p2pi_sessions_met(m->sessions, i), (int)e->standing,
+                              m->node.near.peers[i], p2pi_handshake_met(m->handshake, i), (int)e->standing,
                               (int)e->restore, e->attempt, e->why);
         }
     }

@@ -10,20 +10,20 @@
 /** Run count suites; TAP on stdout when CK_TAP is set. Returns the exit status of the program. */
 int run_suites(int count, Suite **suites);
 
-/** Fail with the library's sentence unless the call succeeds. */
+/** Fail with the library's message unless the call succeeds. */
 #define ck_ok(call)                                                                                                  \
     do {                                                                                                             \
         p2p_status ck_st = (call);                                                                                   \
         ck_assert_msg(ck_st == P2P_OK, "%s: %s: %s", #call, p2p_status_text(ck_st), p2p_last_error());               \
     } while (0)
 
-/** Fail unless the call returns the status and the sentence contains text. */
+/** Fail unless the call returns the status and the message contains text. */
 #define ck_fails(call, status, text)                                                                                 \
     do {                                                                                                             \
         p2p_status ck_st = (call);                                                                                   \
         ck_assert_msg(ck_st == (status), "%s: got %s, expected %s", #call, p2p_status_text(ck_st),                   \
                       p2p_status_text(status));                                                                      \
-        ck_assert_msg(strstr(p2p_last_error(), (text)) != NULL, "%s: sentence \"%s\" lacks \"%s\"", #call,           \
+        ck_assert_msg(strstr(p2p_last_error(), (text)) != NULL, "%s: message \"%s\" lacks \"%s\"", #call,            \
                       p2p_last_error(), (text));                                                                     \
     } while (0)
 

@@ -2,8 +2,8 @@
 #include "claim/claim_file.h"
 #include "claim/claim_plot.h"
 #include "claim/claim_report.h"
-#include "command.h"
-#include "output_file.h"
+#include "common/command.h"
+#include "common/output_file.h"
 
 #include <signal.h>
 #include <stdlib.h>

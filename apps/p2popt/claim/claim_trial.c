@@ -2,7 +2,7 @@
 
 #include "claim/claim_trial.h"
 
-#include "job.h"
+#include "common/job.h"
 
 #include <errno.h>
 #include <ftw.h>

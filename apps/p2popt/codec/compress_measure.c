@@ -1,6 +1,6 @@
 #include "codec/compress_measure.h"
 
-#include "command.h"
+#include "common/command.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "codec/compress_report.h"
 
 #include "codec/compressor_class.h"
-#include "json_output.h"
+#include "common/json_output.h"
 
 #include <jansson.h>
 #include <math.h>

@@ -1,8 +1,8 @@
 /* p2popt topology: makes, converts, checks, describes and draws topologies. */
-#include "command.h"
+#include "common/command.h"
+#include "common/json_output.h"
 #include "graph/topology_attackers.h"
 #include "graph/topology_draw.h"
-#include "json_output.h"
 
 #include <inttypes.h>
 #include <jansson.h>

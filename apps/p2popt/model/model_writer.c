@@ -1,7 +1,7 @@
 #include "model/model_file.h"
 
-#include "json_output.h"
-#include "output_file.h"
+#include "common/json_output.h"
+#include "common/output_file.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,10 +1,10 @@
 /* p2popt predict: applies a model to new rows. */
-#include "command.h"
-#include "data_file.h"
-#include "json_output.h"
+#include "common/command.h"
+#include "common/data_file.h"
+#include "common/json_output.h"
+#include "common/output_file.h"
 #include "model/model_file.h"
 #include "model/predictions.h"
-#include "output_file.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>

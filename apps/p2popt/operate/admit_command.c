@@ -1,5 +1,5 @@
 /* p2popt admit: have running nodes go by the keys that their swarm description has now. */
-#include "command.h"
+#include "common/command.h"
 #include "operate/control_socket.h"
 
 #include <stdio.h>

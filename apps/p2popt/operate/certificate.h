@@ -2,7 +2,7 @@
 #ifndef CERTIFICATE_H
 #define CERTIFICATE_H
 
-#include "command.h"
+#include "common/command.h"
 
 /** As p2p_identity_new. After this function and after certificate_read, the process writes no core dump. */
 p2p_status certificate_new(p2p_identity *identity);
@@ -13,7 +13,7 @@ p2p_status certificate_new(p2p_identity *identity);
  * @param path  of the public file.
  * @param name  goes into the certificate as its metadata "name".
  * @param force replace files that exist; otherwise they are an error.
- * @return P2P_OK; P2P_EIO (the sentence names the file).
+ * @return P2P_OK; P2P_EIO (the message names the file).
  */
 p2p_status certificate_write(const char *path, const char *name, const p2p_identity *identity, int force);
 

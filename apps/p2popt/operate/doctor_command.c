@@ -1,6 +1,6 @@
 /* p2popt doctor: whether this machine has what a node needs, and whether it is quick. */
-#include "command.h"
-#include "json_output.h"
+#include "common/command.h"
+#include "common/json_output.h"
 
 #include <cblas.h>
 #include <jansson.h>

@@ -1,12 +1,12 @@
 /* p2popt init: a commented swarm description, a certificate for each node, and how to start them. */
-#include "command.h"
+#include "common/command.h"
+#include "common/method_choice.h"
+#include "common/swarm_arguments.h"
+#include "common/swarm_part.h"
 #include "graph/topology_attackers.h"
 #include "operate/certificate.h"
 #include "operate/host_list.h"
-#include "run/method_choice.h"
 #include "run/run_plan.h"
-#include "run/swarm_arguments.h"
-#include "run/swarm_part.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* p2popt keygen: a node's key pair as a czmq certificate. */
-#include "command.h"
+#include "common/command.h"
 #include "operate/certificate.h"
 
 #include <stdio.h>

@@ -52,13 +52,13 @@ log_file_open(const char *path)
 }
 
 void
-log_file_failure(const char *name, const char *sentence)
+log_file_failure(const char *name, const char *message)
 {
     char time[LOG_TIME];
 
     if (file == NULL)
         return;
-    fprintf(stderr, "%sp2popt %s: %s\n", log_file_time(time), name, sentence);
+    fprintf(stderr, "%sp2popt %s: %s\n", log_file_time(time), name, message);
     fflush(stderr);
     dup2(before, STDERR_FILENO);
     file = NULL;

@@ -10,7 +10,7 @@ enum { LOG_TIME = 24 };
 p2p_status log_file_open(const char *path);
 
 /** The last words of a process: they go to the file, and standard error is again what it was, for the same there. */
-void log_file_failure(const char *name, const char *sentence);
+void log_file_failure(const char *name, const char *message);
 
 /** What a line begins with: the time in a log file, and nothing without one, where others note it. */
 const char *log_file_time(char text[LOG_TIME]);

@@ -2,7 +2,7 @@
 #ifndef LOG_LEVEL_H
 #define LOG_LEVEL_H
 
-#include "command.h"
+#include "common/command.h"
 
 /** The level of --log-level's argument, else a usage error and exit. */
 int log_level_of(const command *self, const char *text);

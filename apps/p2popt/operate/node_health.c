@@ -1,6 +1,6 @@
 #include "operate/node_health.h"
 
-#include "json_output.h"
+#include "common/json_output.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "operate/node_validation.h"
 
-#include "data_file.h"
+#include "common/data_file.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "operate/service_notify.h"
 
-#include "command.h"
+#include "common/command.h"
 
 #include <math.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* p2popt status: how a running node and its neighbours stand. */
-#include "command.h"
-#include "json_output.h"
+#include "common/command.h"
+#include "common/json_output.h"
 #include "operate/certificate.h"
 #include "operate/control_socket.h"
 #include "operate/status_page.h"

@@ -1,7 +1,7 @@
 #include "optima/equilibrium.h"
 
+#include "common/progress.h"
 #include "optima/optimum.h"
-#include "progress.h"
 
 #include <lapacke.h>
 #include <math.h>

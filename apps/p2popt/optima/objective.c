@@ -1,6 +1,6 @@
 #include "optima/objective.h"
 
-#include "data_file.h"
+#include "common/data_file.h"
 #include "optima/equilibrium.h"
 #include "optima/optimum.h"
 

@@ -7,8 +7,8 @@
  */
 #include "optima/optimum.h"
 
+#include "common/progress.h"
 #include "optima/proximal_optimum.h"
-#include "progress.h"
 
 #include <float.h>
 #include <lapacke.h>

@@ -7,8 +7,8 @@
  */
 #include "optima/proximal_optimum.h"
 
+#include "common/progress.h"
 #include "optima/optimum.h"
-#include "progress.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
 /* p2popt solve: the known optimum of a problem, without any network. */
-#include "command.h"
-#include "data_file.h"
-#include "json_output.h"
+#include "common/command.h"
+#include "common/data_file.h"
+#include "common/json_output.h"
+#include "common/output_file.h"
+#include "common/progress.h"
 #include "model/model_file.h"
 #include "optima/equilibrium.h"
 #include "optima/optimum.h"
-#include "output_file.h"
-#include "progress.h"
 
 #include <errno.h>
 #include <jansson.h>

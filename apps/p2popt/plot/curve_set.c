@@ -1,6 +1,6 @@
 #include "plot/curve_set.h"
 
-#include "json_number.h"
+#include "common/json_number.h"
 #include "study/sweep_table.h"
 
 #include <dirent.h>

@@ -1,6 +1,6 @@
 #include "plot/plot.h"
 
-#include "output_file.h"
+#include "common/output_file.h"
 
 #include <ctype.h>
 #include <errno.h>

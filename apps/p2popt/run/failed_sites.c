@@ -1,6 +1,6 @@
 #include "run/failed_sites.h"
 
-#include "command.h"
+#include "common/command.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #define _GNU_SOURCE /* F_OFD_SETLK */
 #include "run/folder_lock.h"
 
-#include "output_file.h"
+#include "common/output_file.h"
 
 #include <fcntl.h>
 

@@ -2,7 +2,7 @@
 
 #include "run/local_swarm.h"
 
-#include "command.h"
+#include "common/command.h"
 #include "operate/certificate.h"
 #include "run/fork_server.h"
 #include "run/report_pipe.h"
@@ -304,12 +304,12 @@ on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
 }
 
 static void
-on_failure(void *user, p2p_status status, const char *sentence)
+on_failure(void *user, p2p_status status, const char *message)
 {
     child *c = user;
 
     c->status = status;
-    snprintf(c->why, sizeof c->why, "%s", sentence);
+    snprintf(c->why, sizeof c->why, "%s", message);
 }
 
 static void

@@ -2,7 +2,7 @@
 #ifndef LOCAL_SWARM_H
 #define LOCAL_SWARM_H
 
-#include "run/saving_arguments.h"
+#include "common/saving_arguments.h"
 
 #include <p2popt.h>
 #include <signal.h>

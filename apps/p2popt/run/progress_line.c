@@ -1,7 +1,7 @@
 #include "run/progress_line.h"
 
-#include "command.h"
-#include "progress.h"
+#include "common/command.h"
+#include "common/progress.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -97,9 +97,9 @@ report_pipe_log(int fd, int level, const char *line)
 }
 
 int
-report_pipe_failure(int fd, p2p_status status, const char *sentence)
+report_pipe_failure(int fd, p2p_status status, const char *message)
 {
-    return write_record(fd, RECORD_FAILURE, status, (piece[PIECES]){ text_piece(sentence) });
+    return write_record(fd, RECORD_FAILURE, status, (piece[PIECES]){ text_piece(message) });
 }
 
 /* The pointers of a report belong to the other process. The absences, the iterate and the parameters follow it. */

@@ -12,7 +12,7 @@ enum { REPORT_PIPE_MAX = 1 << 30 };
 int report_pipe_report(int fd, const p2p_report *report);
 int report_pipe_health(int fd, const p2p_health *health, const p2p_neighbour *neighbours);
 int report_pipe_log(int fd, int level, const char *line);
-int report_pipe_failure(int fd, p2p_status status, const char *sentence);
+int report_pipe_failure(int fd, p2p_status status, const char *message);
 
 /** The reading end: bytes that have come in, and what to do with whole records. */
 typedef struct {
@@ -24,7 +24,7 @@ typedef struct {
     void *user;
     void (*report)(void *user, const p2p_report *report);
     void (*log)(void *user, int level, const char *line);
-    void (*failure)(void *user, p2p_status status, const char *sentence);
+    void (*failure)(void *user, p2p_status status, const char *message);
     p2p_health_fn *health;
 } report_handlers;
 

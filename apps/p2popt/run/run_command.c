@@ -1,26 +1,26 @@
 /* p2popt run: a whole swarm on this machine, as processes (tcp, ipc), as threads (inproc), or simulated (sim). */
-#include "command.h"
-#include "data_file.h"
-#include "json_output.h"
+#include "common/command.h"
+#include "common/data_file.h"
+#include "common/json_output.h"
+#include "common/method_choice.h"
+#include "common/output_file.h"
+#include "common/progress.h"
+#include "common/saving_arguments.h"
+#include "common/swarm_arguments.h"
+#include "common/swarm_part.h"
 #include "model/model_file.h"
 #include "operate/log_level.h"
 #include "optima/known_optimum.h"
-#include "optima/losses.h"
 #include "optima/objective.h"
-#include "output_file.h"
-#include "progress.h"
+#include "run/failure_reasons.h"
 #include "run/folder_lock.h"
 #include "run/local_swarm.h"
-#include "run/method_choice.h"
 #include "run/monitor.h"
 #include "run/progress_line.h"
 #include "run/run_plan.h"
 #include "run/run_profile.h"
 #include "run/run_results.h"
-#include "run/saving_arguments.h"
 #include "run/slow_run.h"
-#include "run/swarm_arguments.h"
-#include "run/swarm_part.h"
 #include "run/tolerated_nodes.h"
 #include "web/web_page.h"
 
@@ -67,7 +67,7 @@ typedef struct {
     double optimum_value;
     failed_sites lost;   /* processes that ended without a result */
     failed_sites failed; /* nodes that others could not reach. At the end, also the lost ones */
-    losses *losses;
+    failure_reasons *reasons;
     char first_loss[400]; /* for the error of a run without a result */
     int missed;           /* a tolerance was asked for and not reached */
     int failure;          /* exit status */
@@ -157,7 +157,7 @@ on_lost(void *user, size_t rank, const char *why)
     }
     if (run->first_loss[0] == '\0')
         snprintf(run->first_loss, sizeof run->first_loss, "; node %zu: %s", rank, why);
-    like = losses_take(run->losses, rank, why);
+    like = failure_reasons_take(run->reasons, rank, why);
     snprintf(line, sizeof line, "same reason as node %zu", like);
     tell("failed: ", rank, like == rank ? why : line);
     failed_sites_add(&run->lost,
@@ -534,7 +534,7 @@ run_swarm(local_run *run)
     if (run->output != NULL && (st = output_begin(&run->rounds, run->output, "run.jsonl")) != P2P_OK)
         return st;
     progress_line_begin(&run->progress, run->swarm);
-    run->losses = losses_new(run->nodes);
+    run->reasons = failure_reasons_new(run->nodes);
     started = command_clock();
     st = in_processes(run) ? run_processes(run) : run_here(run);
     progress_line_end(&run->progress);
@@ -677,7 +677,7 @@ run(int argc, char **argv)
         run.failure = failed_sites_status(&run.failed, run.swarm, run.allow_missing, run.missed);
     failed_sites_clear(&run.lost);
     failed_sites_clear(&run.failed);
-    losses_destroy(&run.losses);
+    failure_reasons_destroy(&run.reasons);
     monitor_destroy(&run.monitor);
     objective_destroy(&run.objective);
     p2p_swarm_destroy(&run.swarm);

@@ -1,6 +1,6 @@
 #include "run/run_plan.h"
 
-#include "run/swarm_arguments.h"
+#include "common/swarm_arguments.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef RUN_PLAN_H
 #define RUN_PLAN_H
 
-#include "run/method_choice.h"
+#include "common/method_choice.h"
 
 #define RUN_PLAN_OPTION(letter)                                                                                      \
     {                                                                                                                \

@@ -1,6 +1,6 @@
 #include "run/run_profile.h"
 
-#include "output_file.h"
+#include "common/output_file.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 #include "run/run_results.h"
 
-#include "json_output.h"
+#include "common/json_output.h"
 #include "run/progress_line.h"
 
 #include <math.h>

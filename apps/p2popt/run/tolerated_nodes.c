@@ -1,6 +1,6 @@
 #include "run/tolerated_nodes.h"
 
-#include "run/swarm_part.h"
+#include "common/swarm_part.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* p2popt gof: whether what all nodes' data have in a column follows a given distribution, by few bits a sample. */
-#include "command.h"
-#include "json_output.h"
+#include "common/command.h"
+#include "common/json_output.h"
 #include "study/gof_poll.h"
 #include "study/gof_test.h"
 

@@ -8,7 +8,7 @@
 #ifndef GOF_POLL_H
 #define GOF_POLL_H
 
-#include "run/swarm_part.h"
+#include "common/swarm_part.h"
 
 typedef struct {
     p2p_swarm *swarm;     /* without method, compressor and aggregator: the poll's own are set */

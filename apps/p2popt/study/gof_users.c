@@ -43,7 +43,7 @@ check_symbols(const gof_users *u, const char *path)
 
 /* Rows go to nodes by the swarm's rule for shards; symbols are put in order of their nodes. */
 static p2p_status
-deal(gof_users *u, const char *shard)
+distribute(gof_users *u, const char *shard)
 {
     const size_t nodes = u->nodes;
     p2p_data *all, **part = calloc(nodes, sizeof *part);
@@ -82,7 +82,7 @@ gof_users_read(gof_users *out, const char *reference, const char *data, const ch
         (st = gof_column_read(&out->symbols, data, column)) != P2P_OK || (st = check_symbols(out, data)) != P2P_OK)
         return st;
     out->count = out->symbols.count;
-    return deal(out, shard);
+    return distribute(out, shard);
 }
 
 void

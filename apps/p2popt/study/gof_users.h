@@ -12,7 +12,7 @@ typedef struct {
 } gof_users;
 
 /**
- * Read both files and deal the users to nodes by a rule for shards.
+ * Read both files and distribute the users to nodes by a rule for shards.
  *
  * @param reference a probability a line.
  * @param column    of data, as for gof_column_read.

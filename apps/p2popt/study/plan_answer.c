@@ -1,6 +1,6 @@
 #include "study/plan_answer.h"
 
-#include "json_number.h"
+#include "common/json_number.h"
 
 #include <stdio.h>
 

@@ -2,11 +2,11 @@
  * p2popt plan: compare bandwidths. With a problem, it runs the search of tune for each bandwidth. With the model of a
  * program, which cannot be simulated, it predicts the time of a round.
  */
-#include "command.h"
-#include "json_output.h"
-#include "progress.h"
-#include "run/swarm_arguments.h"
-#include "run/swarm_part.h"
+#include "common/command.h"
+#include "common/json_output.h"
+#include "common/progress.h"
+#include "common/swarm_arguments.h"
+#include "common/swarm_part.h"
 #include "study/plan_answer.h"
 #include "study/plan_costs.h"
 #include "study/plan_device.h"

@@ -1,6 +1,6 @@
 #include "study/plan_timing.h"
 
-#include "command.h"
+#include "common/command.h"
 
 #include <stdlib.h>
 

@@ -2,10 +2,10 @@
  * p2popt probe: latency and bandwidth of the links of a swarm, by rounds that send nothing and rounds that send a lot.
  * A round takes as long as the slowest neighbour needs, as in any run.
  */
-#include "command.h"
-#include "json_output.h"
-#include "progress.h"
-#include "run/swarm_part.h"
+#include "common/command.h"
+#include "common/json_output.h"
+#include "common/progress.h"
+#include "common/swarm_part.h"
 #include "study/plan_quantity.h"
 
 #include <math.h>

@@ -1,9 +1,9 @@
 /* p2popt sweep: the same run with every combination of the options that were given more than once, as a table. */
-#include "command.h"
-#include "job.h"
-#include "output_file.h"
-#include "progress.h"
-#include "run/swarm_arguments.h"
+#include "common/command.h"
+#include "common/job.h"
+#include "common/output_file.h"
+#include "common/progress.h"
+#include "common/swarm_arguments.h"
 #include "study/sweep_ratio.h"
 #include "study/sweep_table.h"
 

@@ -1,6 +1,6 @@
 #include "study/sweep_table.h"
 
-#include "output_file.h"
+#include "common/output_file.h"
 
 #include <ctype.h>
 #include <errno.h>

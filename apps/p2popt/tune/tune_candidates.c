@@ -1,7 +1,7 @@
 #include "tune/tune_candidates.h"
 
-#include "run/method_choice.h"
-#include "run/swarm_arguments.h"
+#include "common/method_choice.h"
+#include "common/swarm_arguments.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* p2popt tune: find the fastest method, compressor, topology and parameters for one network. */
-#include "json_output.h"
-#include "progress.h"
-#include "run/method_choice.h"
-#include "run/swarm_arguments.h"
+#include "common/json_output.h"
+#include "common/method_choice.h"
+#include "common/progress.h"
+#include "common/swarm_arguments.h"
 #include "tune/tune_report.h"
 
 #include <stdio.h>

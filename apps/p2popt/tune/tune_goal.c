@@ -1,8 +1,8 @@
 #include "tune/tune_goal.h"
 
-#include "data_file.h"
+#include "common/data_file.h"
+#include "common/swarm_part.h"
 #include "optima/known_optimum.h"
-#include "run/swarm_part.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "tune/tune_report.h"
 
-#include "json_output.h"
-#include "run/swarm_arguments.h"
+#include "common/json_output.h"
+#include "common/swarm_arguments.h"
 
 #include <math.h>
 #include <stdio.h>

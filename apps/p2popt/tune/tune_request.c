@@ -1,6 +1,6 @@
 #include "tune/tune_request.h"
 
-#include "run/swarm_arguments.h"
+#include "common/swarm_arguments.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef TUNE_REQUEST_H
 #define TUNE_REQUEST_H
 
-#include "command.h"
+#include "common/command.h"
 
 enum {
     OPTION_GAP = 1600,

@@ -1,7 +1,7 @@
 #include "tune/tuner.h"
 
-#include "progress.h"
-#include "run/swarm_arguments.h"
+#include "common/progress.h"
+#include "common/swarm_arguments.h"
 #include "run/tolerated_nodes.h"
 #include "tune/tune_candidates.h"
 

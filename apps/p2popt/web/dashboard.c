@@ -1,7 +1,7 @@
 #include "web/dashboard.h"
 
-#include "command.h"
-#include "json_output.h"
+#include "common/command.h"
+#include "common/json_output.h"
 #include "operate/log_level.h"
 
 #include <pthread.h>

@@ -1,6 +1,6 @@
 #include "web/event_stream.h"
 
-#include "command.h"
+#include "common/command.h"
 
 #include <math.h>
 #include <poll.h>

@@ -1,8 +1,8 @@
 #include "web/swarm_poll.h"
 
-#include "command.h"
+#include "common/command.h"
+#include "common/side_thread.h"
 #include "operate/node_health.h"
-#include "side_thread.h"
 
 #include <math.h>
 #include <stdlib.h>

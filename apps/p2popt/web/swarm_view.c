@@ -1,6 +1,6 @@
 #include "web/swarm_view.h"
 
-#include "json_output.h"
+#include "common/json_output.h"
 
 #include <stdlib.h>
 

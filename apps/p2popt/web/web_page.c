@@ -1,6 +1,6 @@
 #include "web/web_page.h"
 
-#include "progress.h"
+#include "common/progress.h"
 
 #include <poll.h>
 #include <signal.h>

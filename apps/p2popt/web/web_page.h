@@ -2,7 +2,7 @@
 #ifndef WEB_PAGE_H
 #define WEB_PAGE_H
 
-#include "command.h"
+#include "common/command.h"
 #include "web/event_stream.h"
 #include "web/web_access.h"
 #include "web/web_files.h"

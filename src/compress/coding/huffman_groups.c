@@ -1,7 +1,7 @@
 /* What is often used of the tables stays in the nearest cache; short lists have smaller ones or none. */
 #include "compress/coding/huffman_groups.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 #include "compress/coding/huffman_x86.h"
 #include "compress/kernels/byte_symbols.h"
 #include "compress/kernels/compress_kernels.h"

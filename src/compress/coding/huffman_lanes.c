@@ -7,7 +7,7 @@
  */
 #include "compress/coding/huffman_groups.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 #include "compress/kernels/byte_symbols.h"
 #include "compress/kernels/compress_kernels.h"
 

@@ -1,7 +1,7 @@
 /* Nearly all codes are short enough; where four are not, they go one by one. */
 #include "compress/coding/rice_lists.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 #include "compress/coding/integer_codes.h"
 
 enum { FOUR = 4 };

@@ -9,7 +9,7 @@
 #include <string.h>
 
 void
-p2pi_container_plan(const p2pi_container *self, p2pi_plan *plan)
+p2pi_container_plan(const p2pi_container *self, p2pi_layout *plan)
 {
     plan->bound = P2PI_BITS_SPARE;
     plan->frame_extra = 0;

@@ -11,7 +11,7 @@
 void p2pi_fields_put(const p2pi_stage *stage, size_t at, size_t n, const uint32_t *value, uint8_t *bytes);
 void p2pi_fields_get(const p2pi_stage *stage, size_t at, size_t n, const uint8_t *bytes, uint32_t *value);
 
-/** P2P_EPROTO if an integer is above the largest of the stage. The sentence calls the integer `what`. */
+/** P2P_EPROTO if an integer is above the largest of the stage. The message calls the integer `what`. */
 p2p_status p2pi_fields_check(const p2pi_stage *stage, const uint8_t *bytes, const char *what);
 
 /** Bits of its integers. */

@@ -4,7 +4,7 @@
  */
 #include "compress/kernels/bit_counts.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 #include "compress/kernels/compress_kernels.h"
 
 #include <string.h>

@@ -1,8 +1,8 @@
 /* Each loop twice, from compress_kernels.inc. */
 #include "compress/kernels/compress_kernels.h"
 
-#include "base/clones.h"
-#include "base/sum.h"
+#include "base/numeric/clones.h"
+#include "base/numeric/sum.h"
 
 #include <math.h>
 #include <string.h>

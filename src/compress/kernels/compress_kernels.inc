@@ -42,7 +42,7 @@ FN(divide)(size_t n, REAL *y, REAL divisor)
         y[i] /= divisor;
 }
 
-/* The sums are canonical (base/sum.h). e + |e| is 2 max(e, 0) without a branch. */
+/* The sums are canonical (base/numeric/sum.h). e + |e| is 2 max(e, 0) without a branch. */
 P2PI_CLONES static p2pi_excess
 FN(excess)(size_t n, const REAL *x, double threshold)
 {

@@ -4,7 +4,7 @@
  */
 #include "compress/kernels/fixed_width.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 #include "compress/coding/bits.h"
 #include "compress/kernels/byte_symbols.h"
 #include "compress/kernels/compress_kernels.h"

@@ -1,7 +1,7 @@
 /* Each loop for both element types, from float_kernels.inc and exponent_kernels.inc. */
 #include "compress/kernels/float_kernels.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 
 #include <float.h>
 #include <math.h>

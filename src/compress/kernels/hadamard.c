@@ -4,7 +4,7 @@
  */
 #include "compress/kernels/hadamard.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 
 enum { BLOCK = 4096, FIRST = 8 };
 

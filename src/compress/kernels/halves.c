@@ -1,7 +1,7 @@
 #include "compress/kernels/halves.h"
 
-#include "base/prefetch.h"
-#include "base/processor.h"
+#include "base/numeric/prefetch.h"
+#include "base/numeric/processor.h"
 
 #ifdef __x86_64__
 #include <immintrin.h>

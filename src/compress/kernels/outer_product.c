@@ -1,6 +1,6 @@
 #include "compress/kernels/outer_product.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 
 enum { STRIP = 64 };
 

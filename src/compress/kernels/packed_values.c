@@ -1,7 +1,7 @@
 #include "compress/kernels/packed_values.h"
 
-#include "base/clones.h"
-#include "base/prefetch.h"
+#include "base/numeric/clones.h"
+#include "base/numeric/prefetch.h"
 
 #define FOUR_BITS(j) 1u << (j), 2u << (j), 4u << (j), 8u << (j)
 static const uint32_t bit[32] = { FOUR_BITS(0),  FOUR_BITS(4),  FOUR_BITS(8),  FOUR_BITS(12),

@@ -1,7 +1,7 @@
 /* Eight symbols are a byte of bits, and a table knows which of these are set. */
 #include "compress/kernels/support.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 #include "compress/coding/bits.h"
 #include "compress/kernels/byte_symbols.h"
 #include "compress/kernels/compress_kernels.h"

@@ -1,9 +1,9 @@
 /* Parts are short enough to stay in the nearest cache for a second loop. */
 #include "compress/kernels/survey.h"
 
-#include "base/clones.h"
-#include "base/prefetch.h"
-#include "base/sum.h"
+#include "base/numeric/clones.h"
+#include "base/numeric/prefetch.h"
+#include "base/numeric/sum.h"
 #include "compress/kernels/compress_kernels.h"
 
 #include <math.h>

@@ -1,7 +1,7 @@
 /* The plain kernels, and the choice of one. */
 #include "compress/kernels/top_collect.h"
 
-#include "base/processor.h"
+#include "base/numeric/processor.h"
 
 #include <float.h>
 #include <math.h>

@@ -1,7 +1,7 @@
 /* Collecting with AVX2 and with AVX-512: a comparison gives a mask, and only its set bits are walked. */
 #include "compress/kernels/top_collect.h"
 
-#include "base/prefetch.h"
+#include "base/numeric/prefetch.h"
 
 #ifdef __x86_64__
 #include <immintrin.h>

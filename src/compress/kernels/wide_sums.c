@@ -1,6 +1,6 @@
 #include "compress/kernels/wide_sums.h"
 
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 
 #include <string.h>
 

@@ -10,7 +10,7 @@
  *
  * Rosato, Panella, Osipov, Kleyko, arXiv:2106.09831.
  */
-#include "base/clones.h"
+#include "base/numeric/clones.h"
 #include "compress/compress_draws.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/linear/projection.h"

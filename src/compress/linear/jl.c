@@ -8,7 +8,7 @@
  *
  * Linear and unbiased. Johnson, Lindenstrauss 1984; Achlioptas 2003; Ailon, Chazelle 2009.
  */
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 #include "compress/compress_draws.h"
 #include "compress/kernels/hadamard.h"
 #include "compress/linear/projection.h"

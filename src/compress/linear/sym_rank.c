@@ -8,7 +8,7 @@
  *
  * Safaryan, Islamov, Qian, Richtarik, "FedNL", ICML 2022, arXiv:2106.02969.
  */
-#include "base/symmetric.h"
+#include "base/numeric/symmetric.h"
 #include "compress/frames/reals_frame.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline_parts.h"

@@ -63,7 +63,7 @@ round_constants(p2p_compressor_constants *k, p2pi_real real, p2p_dtype type)
 
 /* Unbiased parts multiply second moments; a quantiser behind a sparsifier only touches the energy that was kept. */
 static p2p_compressor_constants
-combined_constants(const p2p_compressor_constants *a, const p2p_compressor_constants *b, p2pi_plan *plan)
+combined_constants(const p2p_compressor_constants *a, const p2p_compressor_constants *b, p2pi_layout *plan)
 {
     p2p_compressor_constants k = P2PI_NO_CONSTANTS;
 

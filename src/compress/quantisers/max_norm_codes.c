@@ -1,8 +1,8 @@
 /* Scales and codes of maxnorm and multiscale, for messages and for sums. */
 #include "compress/quantisers/max_norm.h"
 
-#include "base/clones.h"
-#include "base/vector_entry.h"
+#include "base/numeric/clones.h"
+#include "base/numeric/vector_entry.h"
 #include "compress/kernels/compress_kernels.h"
 
 #include <math.h>

@@ -5,7 +5,7 @@
  *
  * Seide, Fu, Droppo, Li, Yu, Interspeech 2014.
  */
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline_parts.h"
 

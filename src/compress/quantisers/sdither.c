@@ -7,7 +7,7 @@
  *
  * Albasyoni, Safaryan, Condat, Richtarik, arXiv:2010.03246.
  */
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline_parts.h"
 

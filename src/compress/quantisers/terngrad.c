@@ -5,7 +5,7 @@
  *
  * Wen et al., arXiv:1705.07878.
  */
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 #include "compress/compress_draws.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline_parts.h"

@@ -9,7 +9,7 @@
 #include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline.h"
 
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 
 #include <math.h>
 

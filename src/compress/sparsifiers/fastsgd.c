@@ -13,7 +13,7 @@
  */
 #include "base/cursor.h"
 #include "base/fail.h"
-#include "base/vector_entry.h"
+#include "base/numeric/vector_entry.h"
 #include "compress/coding/bits.h"
 #include "compress/coding/gap_classes.h"
 #include "compress/frames/reals_frame.h"

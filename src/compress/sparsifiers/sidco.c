@@ -16,7 +16,7 @@
  *
  * Abdelmoniem, Elzanaty, Alouini, Canini, MLSys 2021, arXiv:2101.10761.
  */
-#include "base/sum.h"
+#include "base/numeric/sum.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/kernels/top_collect.h"
 #include "compress/pipeline/pipeline_parts.h"

@@ -7,7 +7,7 @@
  *
  * Islamov, Qian, Hanzely, Safaryan, Richtarik, TMLR 2023, arXiv:2206.03588.
  */
-#include "base/symmetric.h"
+#include "base/numeric/symmetric.h"
 #include "compress/pipeline/pipeline_parts.h"
 
 #include <math.h>

@@ -43,7 +43,7 @@ typedef struct {
     const double *numbers;
 } p2pi_cells;
 
-/** An error ends the reading. The format puts the place in front of the sentence of P2P_EPARSE. */
+/** An error ends the reading. The format puts the place in front of the message of P2P_EPARSE. */
 typedef p2p_status p2pi_visit_cells(void *user, const p2pi_cells *row);
 /** Status of a visitor that needs no more rows. */
 #define P2PI_ENOUGH P2P_ENOSPC

@@ -308,7 +308,7 @@ match_names(chooser *self, const p2p_schema *schema)
 static void
 report_order(const chooser *self, const p2p_schema *schema)
 {
-    char list[P2PI_SENTENCE] = "";
+    char list[P2PI_NOTICE_MAX] = "";
 
     for (size_t i = 0; i < schema->column_count && schema->columns[i].name != NULL; i++) {
         if (strlen(list) > LIST_BYTES) {

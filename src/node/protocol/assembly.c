@@ -3,7 +3,7 @@
 #include "attack/attack_filter.h"
 #include "base/fail.h"
 #include "base/sized.h"
-#include "node/components/fingerprint.h"
+#include "node/membership/fingerprint.h"
 #include "node/protocol/loading.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/starting.h"
@@ -16,7 +16,7 @@
 static p2p_status
 take_filter(p2pi_machine *self, const p2p_node_config *config)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
     p2p_filter *filter = &self->given.filter;
     p2p_status st;
 
@@ -29,7 +29,7 @@ take_filter(p2pi_machine *self, const p2p_node_config *config)
         return P2P_OK;
     if ((st = p2pi_role_new(&self->given.role, config->byzantine, p2p_swarm_size(node->swarm), node->rank)) != P2P_OK)
         return st;
-    st = p2pi_role_make_filter(self->given.role, node->plan->topology, (uint64_t)node->values->seed);
+    st = p2pi_role_make_filter(self->given.role, node->layout->topology, (uint64_t)node->values->seed);
     self->given.attack = p2pi_role_attack(self->given.role);
     self->given.role->board = self->setup.board;
     *filter = self->given.role->filter;
@@ -41,33 +41,35 @@ static p2p_status
 make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_settings *settings)
 {
     const int byzantine = self->given.attack != NULL && !p2pi_loading_attacks(self);
-    p2pi_facts *node = &self->node;
+    p2pi_node_state *node = &self->node;
     p2pi_outbox *outbox = self->outbox = p2pi_outbox_new(node, node->values->zstd && !byzantine);
     p2p_status st;
 
     node->fingerprint = settings->fingerprint;
     self->given.kinship = settings->kinship;
-    p2pi_stop_start(&self->stop);
+    p2pi_termination_start(&self->termination);
     node->ignored = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *node->ignored);
     if (outbox == NULL || node->ignored == NULL || (self->inbox = p2pi_inbox_new(node)) == NULL ||
-        (self->timeouts = p2pi_timeouts_new(node)) == NULL || (self->conduct = p2pi_conduct_new(node)) == NULL ||
+        (self->failure_detector = p2pi_failure_detector_new(node)) == NULL ||
+        (self->quarantine = p2pi_quarantine_new(node)) == NULL ||
         (self->flapping = p2pi_flapping_new(node)) == NULL ||
         (self->members = p2pi_members_new(node, outbox, &node->edges)) == NULL ||
-        (self->news = p2pi_edge_news_new(node, outbox, &node->graph)) == NULL ||
-        (self->missing = p2pi_missing_new(node, outbox, p2pi_edge_news_absences(self->news))) == NULL ||
-        (self->skipping = p2pi_skipping_new(node, outbox)) == NULL ||
-        (self->watch = p2pi_watch_new(node, outbox, config, &self->given.problem, &self->given.validation)) == NULL ||
-        (self->sessions = p2pi_sessions_new(node, outbox, &settings->hello, settings->columns)) == NULL ||
-        (self->given.census != NULL && (self->pooling = p2pi_pooling_new(node, outbox)) == NULL) ||
+        (self->link_state = p2pi_link_state_new(node, outbox, &node->graph)) == NULL ||
+        (self->missing = p2pi_missing_new(node, outbox, p2pi_link_state_absences(self->link_state))) == NULL ||
+        (self->round_skip = p2pi_round_skip_new(node, outbox)) == NULL ||
+        (self->health_record =
+             p2pi_health_record_new(node, outbox, config, &self->given.problem, &self->given.validation)) == NULL ||
+        (self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, settings->columns)) == NULL ||
+        (self->given.scan != NULL && (self->column_statistics = p2pi_column_statistics_new(node, outbox)) == NULL) ||
         (node->tolerated > 0 && (self->stalls = p2pi_stalls_new(node)) == NULL) ||
-        (self->models = p2pi_models_new(node, outbox, self->setup.common_kept)) == NULL ||
-        (self->agreement = p2pi_agreement_new(node, outbox)) == NULL)
+        (self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept)) == NULL ||
+        (self->start_values = p2pi_start_values_new(node, outbox)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
     if (self->given.attack != NULL)
         p2pi_outbox_use_full_headers(outbox);
     if ((st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->kinship)) != P2P_OK)
         return st;
-    return p2pi_seals_open(&self->seals, node, outbox, config->identity, byzantine);
+    return p2pi_signed_digests_open(&self->signed_digests, node, outbox, config->identity, byzantine);
 }
 
 static p2p_status
@@ -76,14 +78,14 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
     p2pi_settings settings;
     p2p_status st;
 
-    self->node = (p2pi_facts){ .swarm = config->swarm,
-                               .values = &config->swarm->values,
-                               .plan = config->swarm->plan,
-                               .near = p2p_topology_at(config->swarm->plan->topology, config->rank),
-                               .rank = (uint32_t)config->rank,
-                               .session = self->setup.session,
-                               .on_log = config->on_log,
-                               .user = config->user };
+    self->node = (p2pi_node_state){ .swarm = config->swarm,
+                                    .values = &config->swarm->values,
+                                    .layout = config->swarm->layout,
+                                    .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
+                                    .rank = (uint32_t)config->rank,
+                                    .session = self->setup.session,
+                                    .on_log = config->on_log,
+                                    .user = config->user };
     self->given.validation = config->validation;
     self->guide = P2PI_NOBODY;
     self->run.began = self->end.asked_at = NAN;
@@ -101,7 +103,7 @@ p2pi_machine_new(p2pi_machine **out, const p2p_node_config *config, p2pi_machine
     p2p_status st;
 
     *out = NULL;
-    if ((st = p2pi_swarm_plan(config->swarm)) != P2P_OK)
+    if ((st = p2pi_swarm_layout(config->swarm)) != P2P_OK)
         return st;
     if (config->rank >= p2p_swarm_size(config->swarm))
         return p2p_fail(P2P_EINVAL, "rank %zu: expected 0 to %zu", config->rank, p2p_swarm_size(config->swarm) - 1);
@@ -124,22 +126,22 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_engine_destroy(&self->engine);
     p2pi_outbox_free(self->outbox);
     p2pi_inbox_free(self->inbox);
-    p2pi_edge_news_free(self->news);
-    p2pi_seals_free(self->seals);
-    p2pi_models_free(self->models);
+    p2pi_link_state_free(self->link_state);
+    p2pi_signed_digests_free(self->signed_digests);
+    p2pi_model_transfer_free(self->model_transfer);
     p2pi_optimality_clear(self->optimality);
-    p2pi_alignment_clear(self->alignment);
+    p2pi_model_sync_clear(self->model_sync);
     p2pi_means_free(self->means);
     p2p_problem_destroy(&self->given.own_problem);
     p2p_problem_destroy(&self->given.own_validation);
     p2p_data_destroy(&self->given.held_out);
-    p2pi_pooling_free(self->pooling);
-    p2pi_census_destroy(&self->given.census);
+    p2pi_column_statistics_free(self->column_statistics);
+    p2pi_scan_destroy(&self->given.scan);
     p2p_data_destroy(&self->given.data);
     p2pi_role_destroy(&self->given.role);
     p2pi_hostile_link_clear(&self->given.hostile);
     p2pi_arena_destroy(&self->node.arena);
-    free(self->end.sentence);
+    free(self->end.message);
     free(self);
     *out = NULL;
 }
@@ -190,9 +192,9 @@ p2pi_machine_attach(p2pi_machine *self, p2pi_link *link)
 }
 
 p2p_status
-p2pi_machine_watch(p2pi_machine *self)
+p2pi_machine_health_record(p2pi_machine *self)
 {
-    self->gauges = p2pi_watch_attach(self->watch);
+    self->gauges = p2pi_health_record_attach(self->health_record);
     p2pi_recording_health(self);
     return self->gauges != NULL ? P2P_OK : P2P_ENOMEM;
 }
@@ -202,7 +204,7 @@ p2pi_machine_watch(p2pi_machine *self)
 p2p_status
 p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm)
 {
-    return p2pi_seals_admit(self->seals, swarm);
+    return p2pi_signed_digests_admit(self->signed_digests, swarm);
 }
 
 p2p_view

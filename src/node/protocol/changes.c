@@ -19,7 +19,7 @@ p2pi_changes_edge_up(p2pi_machine *self, size_t i)
 {
     p2pi_members_set(self->members, i, P2PI_LIVE);
     p2pi_node_log(&self->node, 2, "node %u is back from round %u", self->node.near.peers[i], self->node.round);
-    p2pi_edge_news_spread(self->news, i, 1);
+    p2pi_link_state_spread(self->link_state, i, 1);
     p2pi_changes_graph(self);
 }
 
@@ -28,12 +28,12 @@ static void
 drop(p2pi_machine *self, size_t i, int tell, const char *why)
 {
     p2pi_inbox_forget(self->inbox, i, 0);
-    if (self->meetings != NULL)
-        p2pi_meetings_expire(self->meetings, i, INFINITY);
-    if (!p2pi_members_drop(self->members, i, tell && self->meetings == NULL, why))
+    if (self->pairwise != NULL)
+        p2pi_pairwise_expire(self->pairwise, i, INFINITY);
+    if (!p2pi_members_drop(self->members, i, tell && self->pairwise == NULL, why))
         return;
     p2pi_engine_drop(self->engine, i);
-    p2pi_edge_news_spread(self->news, i, 0);
+    p2pi_link_state_spread(self->link_state, i, 0);
     p2pi_changes_graph(self);
 }
 
@@ -91,9 +91,9 @@ p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change)
     p2pi_change effect = change;
 
     if (effect == P2PI_UNNEEDED)
-        effect = p2pi_conduct_unneeded(self->conduct, i);
+        effect = p2pi_quarantine_unneeded(self->quarantine, i);
     if (effect == P2PI_INVALID)
-        effect = p2pi_conduct_strike(self->conduct, i);
+        effect = p2pi_quarantine_strike(self->quarantine, i);
     if (effect == P2PI_EXPELLED)
         quarantine(self, i);
     else if (effect == P2PI_UNREACHABLE)

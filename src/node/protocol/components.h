@@ -1,5 +1,5 @@
 /*
- * The components of a node (node/components/facts.h). Only the files of this folder connect them. Each of these files calls
+ * The components of a node (node/core/node_state.h). Only the files of this folder connect them. Each of these files calls
  * only files further down in this list:
  *
  *     assembly.c   makes and destroys the components
@@ -20,31 +20,31 @@
 
 #include "attack/byzantine.h"
 #include "attack/hostile_link.h"
-#include "data/census.h"
-#include "node/components/agreement.h"
-#include "node/components/alignment.h"
-#include "node/components/checkpoints.h"
-#include "node/components/conduct.h"
-#include "node/components/edge_news.h"
-#include "node/components/flapping.h"
-#include "node/components/inbox.h"
-#include "node/components/means.h"
-#include "node/components/meetings.h"
-#include "node/components/members.h"
-#include "node/components/missing.h"
-#include "node/components/models.h"
-#include "node/components/optimality.h"
-#include "node/components/overrides.h"
-#include "node/components/pooling.h"
-#include "node/components/quorum.h"
-#include "node/components/seals.h"
-#include "node/components/sessions.h"
-#include "node/components/skipping.h"
-#include "node/components/stalls.h"
-#include "node/components/stop.h"
-#include "node/components/timeouts.h"
-#include "node/components/watch.h"
+#include "data/scan.h"
+#include "node/agreement/column_statistics.h"
+#include "node/agreement/means.h"
+#include "node/agreement/model_transfer.h"
+#include "node/agreement/optimality.h"
+#include "node/agreement/option_changes.h"
+#include "node/agreement/start_values.h"
+#include "node/agreement/termination.h"
+#include "node/byzantine/model_sync.h"
+#include "node/byzantine/signed_digests.h"
+#include "node/byzantine/stalls.h"
+#include "node/core/inbox.h"
+#include "node/core/quorum.h"
 #include "node/machine.h"
+#include "node/membership/failure_detector.h"
+#include "node/membership/flapping.h"
+#include "node/membership/handshake.h"
+#include "node/membership/link_state.h"
+#include "node/membership/members.h"
+#include "node/membership/missing.h"
+#include "node/membership/quarantine.h"
+#include "node/membership/round_skip.h"
+#include "node/protocol/pairwise_exchange.h"
+#include "node/state/checkpoints.h"
+#include "node/state/health_record.h"
 
 typedef enum {
     P2PI_BETWEEN,   /* two rounds */
@@ -60,40 +60,40 @@ typedef struct {
 
 /* The comment of each group names the file that writes it. */
 struct p2pi_machine {
-    p2pi_facts node;
+    p2pi_node_state node;
     p2pi_machine_setup setup;
     p2pi_outbox *outbox;
     p2pi_inbox *inbox;
-    p2pi_sessions *sessions;
-    p2pi_timeouts *timeouts;
-    p2pi_conduct *conduct;
+    p2pi_handshake *handshake;
+    p2pi_failure_detector *failure_detector;
+    p2pi_quarantine *quarantine;
     p2pi_flapping *flapping;
     p2pi_stalls *stalls; /* NULL: the aggregator is the mean */
     p2pi_members *members;
-    p2pi_edge_news *news;
+    p2pi_link_state *link_state;
     p2pi_missing *missing;
-    p2pi_agreement *agreement;
-    p2pi_skipping *skipping;
-    p2pi_stop stop;
+    p2pi_start_values *start_values;
+    p2pi_round_skip *round_skip;
+    p2pi_termination termination;
     p2pi_checkpoints *checkpoints;
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
-    p2pi_seals *seals;
-    p2pi_watch *watch;
+    p2pi_signed_digests *signed_digests;
+    p2pi_health_record *health_record;
     p2pi_gauges *gauges;         /* of the watch; NULL: there is no health record */
     p2pi_optimality *optimality; /* NULL: there is no tolerance, or no bound */
-    p2pi_models *models;
-    p2pi_alignment *alignment; /* NULL unless every node is a root with a robust aggregator */
-    p2pi_pooling *pooling;     /* NULL unless the sites pool their columns */
-    p2pi_overrides *overrides; /* NULL until an option changes */
-    p2pi_means *means;         /* NULL until the first mean */
-    p2pi_engine *engine;       /* NULL until the swarm has agreed on the constants */
-    p2pi_meetings *meetings;   /* NULL unless the engine has a method without common rounds */
+    p2pi_model_transfer *model_transfer;
+    p2pi_model_sync *model_sync;               /* NULL unless every node is a root with a robust aggregator */
+    p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
+    p2pi_option_changes *option_changes;       /* NULL until an option changes */
+    p2pi_means *means;                         /* NULL until the first mean */
+    p2pi_engine *engine;                       /* NULL until the swarm has agreed on the constants */
+    p2pi_pairwise *pairwise;                   /* NULL unless the engine has a method without common rounds */
 
     struct { /* assembly.c, loading.c */
         p2p_problem *problem, *own_problem;
-        p2p_data *data;      /* of own_problem */
-        p2pi_census *census; /* instead of the problem and its data, until the columns are pooled */
-        p2p_data *held_out;  /* rows of the own file for validation; NULL: none */
+        p2p_data *data;     /* of own_problem */
+        p2pi_scan *scan;    /* instead of the problem and its data, until the columns are pooled */
+        p2p_data *held_out; /* rows of the own file for validation; NULL: none */
         p2p_problem *validation, *own_validation;
         size_t threads;
         uint64_t kinship;          /* identifies the run in checkpoints */
@@ -131,7 +131,7 @@ struct p2pi_machine {
         int serves; /* the node is the centre of a star, and stays only for its neighbours */
         p2p_end reason;
         p2p_status status;
-        char *sentence;
+        char *message;
     } end;
 };
 

@@ -15,29 +15,29 @@ p2pi_machine_look(const p2pi_machine *self)
     return (p2pi_machine_state){
         .round = self->node.round,
         .started = self->node.phase >= P2PI_RUNNING,
-        .listens = self->meetings != NULL,
+        .listens = self->pairwise != NULL,
         .is_byzantine = is_byzantine,
         .watches =
             self->given.role == NULL ? self->given.filter.ready != NULL : is_byzantine && self->setup.board != NULL,
         .end = self->end.reason,
         .status = self->end.status,
-        .sentence = self->end.sentence != NULL   ? self->end.sentence
-                    : self->end.status != P2P_OK ? "no memory"
-                                                 : "",
+        .message = self->end.message != NULL    ? self->end.message
+                   : self->end.status != P2P_OK ? "no memory"
+                                                : "",
     };
 }
 
 static void
 send_bye(p2pi_machine *self)
 {
-    const char *sentence = p2pi_machine_look(self).sentence;
+    const char *message = p2pi_machine_look(self).message;
     p2pi_notice bye = { .end = (int)self->end.reason, .status = self->end.status };
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len;
 
-    if (bye.status != P2P_OK && strncmp(sentence, "node ", 5) != 0)
+    if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
         p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
-    p2pi_text_append(bye.reason, sizeof bye.reason, "%s", sentence);
+    p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
     len = p2pi_notice_write(bytes, &bye);
     if (self->means != NULL)
         p2pi_means_send(self->means, 0);
@@ -61,8 +61,8 @@ close_down(p2pi_machine *self)
 {
     p2pi_outbox_clear(self->outbox);
     p2pi_inbox_clear(self->inbox);
-    p2pi_alignment_clear(self->alignment);
-    p2pi_models_clear(self->models);
+    p2pi_model_sync_clear(self->model_sync);
+    p2pi_model_transfer_clear(self->model_transfer);
     p2pi_optimality_clear(self->optimality);
     self->node.phase = P2PI_ENDED;
     p2pi_recording_health(self);
@@ -90,7 +90,7 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
     if (self->end.reason == P2P_END_NONE) {
         self->end.reason = status == P2P_OK ? P2P_END_LEFT : P2P_END_FAILED;
         self->end.status = status;
-        self->end.sentence = status == P2P_OK ? NULL : strdup(p2p_last_error());
+        self->end.message = status == P2P_OK ? NULL : strdup(p2p_last_error());
     }
     self->node.on_log = NULL;
     /* Before the rounds, a bye would end the other nodes. They wait for a restart instead. */
@@ -104,7 +104,7 @@ p2pi_ending_ok(p2pi_machine *self, p2p_status status)
 {
     if (status != P2P_OK && self->node.phase != P2PI_ENDED) {
         self->end.status = status;
-        self->end.sentence = strdup(p2p_last_error());
+        self->end.message = strdup(p2p_last_error());
         p2pi_ending_finish(self, P2P_END_FAILED);
     }
     return status == P2P_OK;
@@ -116,7 +116,7 @@ p2pi_ending_ok(p2pi_machine *self, p2p_status status)
 static const char *
 why_no_bound(const p2pi_machine *self)
 {
-    if (self->meetings != NULL)
+    if (self->pairwise != NULL)
         return "the method has no common rounds";
     if (strcmp(self->node.values->aggregator.s, "mean") != 0)
         return "the aggregator expects Byzantine nodes, which could falsify the mean gradient";
@@ -130,13 +130,13 @@ why_no_bound(const p2pi_machine *self)
 p2p_status
 p2pi_ending_prepare(p2pi_machine *self)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
     const char *why;
 
     if (node->values->tolerance <= 0 || self->optimality != NULL)
         return P2P_OK;
     if ((why = why_no_bound(self)) != NULL)
-        p2pi_node_log(node, node->plan->parent[node->rank] == node->rank ? 1 : 2,
+        p2pi_node_log(node, node->layout->parent[node->rank] == node->rank ? 1 : 2,
                       "the nodes cannot check the tolerance and will do all rounds: %s", why);
     else if ((self->optimality = p2pi_optimality_new(node, self->outbox, self->given.problem)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
@@ -157,7 +157,7 @@ p2pi_ending_fold(p2pi_machine *self, size_t i, const p2pi_queued *vector)
 {
     if (vector->stop != P2PI_NEVER && !trusts_one_neighbour(self))
         p2pi_quorum_ignore(&self->node, i, P2PI_DATA, "the end of the run after round %u", vector->stop);
-    p2pi_stop_fold(&self->stop, vector->calm, trusts_one_neighbour(self) ? vector->stop : P2PI_NEVER);
+    p2pi_termination_fold(&self->termination, vector->calm, trusts_one_neighbour(self) ? vector->stop : P2PI_NEVER);
 }
 
 /*
@@ -172,8 +172,8 @@ p2pi_ending_vote(p2pi_machine *self)
     const int exchanged = self->run.hops > 0 || self->node.near.degree == 0;
     const int robust = self->node.tolerated > 0, asked = !isnan(self->end.asked_at);
 
-    p2pi_stop_close(&self->stop, self->node.round, exchanged, robust && asked,
-                    asked && (!robust || self->node.now - self->end.asked_at > 1), graph->diameter);
+    p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && asked,
+                           asked && (!robust || self->node.now - self->end.asked_at > 1), graph->diameter);
 }
 
 p2p_end
@@ -182,23 +182,23 @@ p2pi_ending_due(const p2pi_machine *self)
     const uint32_t rounds = (uint32_t)self->node.values->rounds;
     const p2p_end checked = p2pi_optimality_verdict(self->optimality).end;
 
-    if (checked != P2P_END_NONE || (self->node.round < rounds && self->node.round < self->stop.stop))
+    if (checked != P2P_END_NONE || (self->node.round < rounds && self->node.round < self->termination.stop))
         return checked;
-    return self->stop.stop >= rounds ? P2P_END_ROUNDS : P2P_END_STOPPED;
+    return self->termination.stop >= rounds ? P2P_END_ROUNDS : P2P_END_STOPPED;
 }
 
 void
 p2pi_ending_count(p2pi_machine *self)
 {
-    if (self->meetings == NULL || self->node.phase != P2PI_RUNNING)
+    if (self->pairwise == NULL || self->node.phase != P2PI_RUNNING)
         return;
     self->end.leaves |= p2pi_ending_has_served(self);
     if (self->end.leaves)
         p2pi_ending_finish(self, P2P_END_LEFT);
     else if (!isnan(self->end.asked_at))
-        p2pi_meetings_finish(self->meetings, 1);
-    if (!self->end.leaves && p2pi_meetings_count(self->meetings))
-        p2pi_ending_finish(self, p2pi_meetings_finished(self->meetings));
+        p2pi_pairwise_finish(self->pairwise, 1);
+    if (!self->end.leaves && p2pi_pairwise_count(self->pairwise))
+        p2pi_ending_finish(self, p2pi_pairwise_finished(self->pairwise));
 }
 
 /* ---- requests and byes */
@@ -262,10 +262,10 @@ p2pi_ending_has_served(const p2pi_machine *self)
 static void
 follow_end(p2pi_machine *self, uint32_t round)
 {
-    if (self->meetings == NULL)
-        p2pi_stop_hear(&self->stop, round);
-    else if (p2pi_meetings_finished(self->meetings))
-        p2pi_ending_finish(self, p2pi_meetings_finished(self->meetings));
+    if (self->pairwise == NULL)
+        p2pi_termination_hear(&self->termination, round);
+    else if (p2pi_pairwise_finished(self->pairwise))
+        p2pi_ending_finish(self, p2pi_pairwise_finished(self->pairwise));
 }
 
 /* Returns 1 if the bye claims that the run of all nodes is over before its last round. */
@@ -273,21 +273,21 @@ static int
 claims_early_end(const p2pi_machine *self, const p2pi_notice *bye, uint32_t round)
 {
     return bye->status == P2P_EDIVERGED || bye->end == P2P_END_TOLERANCE ||
-           (bye->end == P2P_END_ROUNDS && self->meetings == NULL && round < self->node.values->rounds);
+           (bye->end == P2P_END_ROUNDS && self->pairwise == NULL && round < self->node.values->rounds);
 }
 
 p2pi_change
-p2pi_ending_bye(p2pi_machine *self, const p2pi_letter *letter)
+p2pi_ending_bye(p2pi_machine *self, const p2pi_node_message *message)
 {
-    const p2pi_edge_state *edge = &self->node.edges[letter->from];
+    const p2pi_edge_state *edge = &self->node.edges[message->from];
     p2pi_notice bye;
     int confirmed;
 
-    if (p2pi_notice_read(letter->payload, letter->header.payload, &bye) != P2P_OK)
+    if (p2pi_notice_read(message->payload, message->header.payload, &bye) != P2P_OK)
         return P2PI_INVALID;
-    confirmed = p2pi_members_bye(self->members, letter->from, &bye, letter->header.round);
-    if (!confirmed && claims_early_end(self, &bye, letter->header.round))
-        p2pi_quorum_ignore(&self->node, letter->from, P2PI_BYE, "the end of the swarm");
+    confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
+    if (!confirmed && claims_early_end(self, &bye, message->header.round))
+        p2pi_quorum_ignore(&self->node, message->from, P2PI_BYE, "the end of the swarm");
     /* If no round has a message, a neighbour can finish all of them while this node still agrees. */
     if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
         return P2PI_NO_CHANGE;
@@ -296,12 +296,12 @@ p2pi_ending_bye(p2pi_machine *self, const p2pi_letter *letter)
     if (self->node.phase < P2PI_RUNNING && bye.status == P2P_OK)
         p2pi_ending_finish(self, P2P_END_STOPPED);
     else if (self->node.phase < P2PI_RUNNING || (bye.status == P2P_EDIVERGED && confirmed))
-        p2pi_ending_ok(self, failure_of(&bye, letter->header.sender));
+        p2pi_ending_ok(self, failure_of(&bye, message->header.sender));
     else if (bye.status == P2P_OK && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
-        follow_end(self, letter->header.round);
+        follow_end(self, message->header.round);
     /* The neighbour takes part as long as its queued vectors last. */
     if (self->node.phase == P2PI_RUNNING &&
-        (self->meetings != NULL || edge->standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, letter->from)))
+        (self->pairwise != NULL || edge->standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, message->from)))
         return p2pi_because(P2PI_CLOSED, "%s", edge->why);
     return P2PI_NO_CHANGE;
 }

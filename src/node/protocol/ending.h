@@ -5,7 +5,7 @@
 #include "node/protocol/components.h"
 
 void p2pi_ending_finish(p2pi_machine *self, p2p_end reason);
-/** Returns 1 for P2P_OK. Any other status ends the run, with the sentence in p2p_last_error(). */
+/** Returns 1 for P2P_OK. Any other status ends the run, with the message in p2p_last_error(). */
 int p2pi_ending_ok(p2pi_machine *self, p2p_status status);
 
 /** Count the votes in a vector of a neighbour. */
@@ -17,7 +17,7 @@ p2p_end p2pi_ending_due(const p2pi_machine *self);
 /** Without common rounds: advance the termination detection, which may end the run. */
 void p2pi_ending_count(p2pi_machine *self);
 /** Process a BYE. */
-p2pi_change p2pi_ending_bye(p2pi_machine *self, const p2pi_letter *letter);
+p2pi_change p2pi_ending_bye(p2pi_machine *self, const p2pi_node_message *message);
 /** Make the component for optimality checks, or log why the tolerance cannot be checked. P2P_ENOMEM. */
 p2p_status p2pi_ending_prepare(p2pi_machine *self);
 /** Returns 1 if the node stays only for its neighbours (p2p_node_serve), and none of them takes part. */

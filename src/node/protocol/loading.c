@@ -16,7 +16,7 @@ p2pi_loading_attacks(const p2pi_machine *self)
 static p2p_status
 use_problem(p2pi_machine *self, p2p_problem *problem)
 {
-    p2pi_facts *node = &self->node;
+    p2pi_node_state *node = &self->node;
 
     self->given.problem = problem;
     node->dim = p2p_problem_dim(problem);
@@ -30,7 +30,7 @@ use_problem(p2pi_machine *self, p2p_problem *problem)
 static p2p_status
 make_validation(p2pi_machine *self)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
     p2p_status st;
 
     if (self->given.held_out == NULL || self->given.validation != NULL)
@@ -44,7 +44,7 @@ make_validation(p2pi_machine *self)
 static p2p_status
 make_problem(p2pi_machine *self)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
     p2p_status st;
 
     if (p2pi_loading_attacks(self) && (st = p2pi_data_flip_labels(self->given.data)) != P2P_OK)
@@ -59,27 +59,27 @@ make_problem(p2pi_machine *self)
 static p2p_status
 read_data(p2pi_machine *self)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
     const p2pi_description *v = node->values;
     const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
     const p2pi_problem_vt *problem = p2pi_problem_named(v->problem.s);
     p2pi_shard_rule rule;
-    p2p_status st = p2pi_deal_check(shard.rule, &rule);
+    p2p_status st = p2pi_partition_check(shard.rule, &rule);
 
     if (st != P2P_OK)
         return st;
     if (!p2pi_shard_pools(&rule, node->tolerated) || problem == NULL ||
         (problem->traits & (P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE)) != P2PI_PROBLEM_DATA)
         return p2pi_data_read(&self->given.data, &self->given.held_out, v->data.s, &shard);
-    if ((st = p2pi_site_census(&self->given.census, v->data.s, &rule)) == P2P_OK && problem->accuracy == NULL)
-        self->given.census->profile.classes.count = 0; /* the labels of a regression must not leave the site */
+    if ((st = p2pi_site_scan(&self->given.scan, v->data.s, &rule)) == P2P_OK && problem->accuracy == NULL)
+        self->given.scan->profile.classes.count = 0; /* the labels of a regression must not leave the site */
     return st;
 }
 
 p2p_status
 p2pi_loading_begin(p2pi_machine *self, p2p_problem *problem)
 {
-    p2pi_facts *node = &self->node;
+    p2pi_node_state *node = &self->node;
     const int reads = problem == NULL && node->values->data.s[0] != '\0';
     p2p_status st;
 
@@ -90,7 +90,7 @@ p2pi_loading_begin(p2pi_machine *self, p2p_problem *problem)
         return use_problem(self, problem);
     if (reads && (st = read_data(self)) != P2P_OK)
         return p2pi_swarm_blame(node->swarm, "data", st);
-    return self->given.census == NULL ? make_problem(self) : P2P_OK;
+    return self->given.scan == NULL ? make_problem(self) : P2P_OK;
 }
 
 void
@@ -99,8 +99,8 @@ p2pi_loading_report(const p2pi_machine *self)
     const p2p_data *data = self->given.data;
     p2pi_interpretation read;
 
-    if (self->given.census != NULL)
-        p2pi_census_interpret(self->given.census, p2pi_profile_features(&self->given.census->profile), &read);
+    if (self->given.scan != NULL)
+        p2pi_scan_interpret(self->given.scan, p2pi_profile_features(&self->given.scan->profile), &read);
     else if (data != NULL && data->schema.column_count > 0)
         read = data->whole->read;
     else
@@ -114,7 +114,7 @@ p2pi_loading_report(const p2pi_machine *self)
 
 /* A site cannot see the files of the others, so it is shown all classes, and levels that may be misspelt. */
 static void
-log_levels(const p2pi_facts *node, const p2p_column *column, int is_label)
+log_levels(const p2pi_node_state *node, const p2p_column *column, int is_label)
 {
     const char *const *levels = column->levels;
     char all[400] = "";
@@ -133,16 +133,16 @@ log_levels(const p2pi_facts *node, const p2p_column *column, int is_label)
 static p2p_status
 read_pooled(p2pi_machine *self, const p2pi_profile *pooled)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
     p2pi_shard_rule rule;
     p2p_data *data;
     p2p_status st;
 
-    if ((st = p2pi_pooling_accept(self->pooling, &self->given.census->profile)) != P2P_OK)
+    if ((st = p2pi_column_statistics_accept(self->column_statistics, &self->given.scan->profile)) != P2P_OK)
         return st;
-    p2pi_pooling_send(self->pooling); /* so that all sites read their files at the same time */
-    if ((st = p2pi_deal_check(node->values->shard.s, &rule)) != P2P_OK ||
-        (st = p2pi_site_read(&self->given.data, &self->given.held_out, self->given.census, pooled, &rule)) != P2P_OK)
+    p2pi_column_statistics_send(self->column_statistics); /* so that all sites read their files at the same time */
+    if ((st = p2pi_partition_check(node->values->shard.s, &rule)) != P2P_OK ||
+        (st = p2pi_site_read(&self->given.data, &self->given.held_out, self->given.scan, pooled, &rule)) != P2P_OK)
         return st;
     data = self->given.data;
     p2pi_node_log(node, 2, "the sites agree on their columns: %zu features, %zu rows in all", data->schema.features,
@@ -153,8 +153,8 @@ read_pooled(p2pi_machine *self, const p2pi_profile *pooled)
     if (pooled->count > 1 && pooled->columns[0].name == NULL)
         p2pi_node_log(node, 2, "the tables have no header, so the order of their columns is not checked");
     data->schema.site_count = p2p_swarm_size(node->swarm);
-    data->schema.site_rows = p2pi_pooling_rows(self->pooling);
-    p2pi_census_destroy(&self->given.census);
+    data->schema.site_rows = p2pi_column_statistics_rows(self->column_statistics);
+    p2pi_scan_destroy(&self->given.scan);
     return make_problem(self);
 }
 
@@ -162,16 +162,16 @@ read_pooled(p2pi_machine *self, const p2pi_profile *pooled)
 p2p_status
 p2pi_loading_advance(p2pi_machine *self)
 {
-    const p2pi_census *census = self->given.census;
+    const p2pi_scan *scan = self->given.scan;
     p2p_status st;
 
-    if (self->pooling == NULL || self->node.phase == P2PI_ENDED)
+    if (self->column_statistics == NULL || self->node.phase == P2PI_ENDED)
         return P2P_OK;
-    if (census != NULL && p2pi_sessions_complete(self->sessions) &&
-        (st = p2pi_pooling_add(self->pooling, &census->profile)) != P2P_OK)
+    if (scan != NULL && p2pi_handshake_complete(self->handshake) &&
+        (st = p2pi_column_statistics_add(self->column_statistics, &scan->profile)) != P2P_OK)
         return st;
-    if (census != NULL && p2pi_pooling_result(self->pooling) != NULL)
-        return read_pooled(self, p2pi_pooling_result(self->pooling));
-    p2pi_pooling_send(self->pooling);
+    if (scan != NULL && p2pi_column_statistics_result(self->column_statistics) != NULL)
+        return read_pooled(self, p2pi_column_statistics_result(self->column_statistics));
+    p2pi_column_statistics_send(self->column_statistics);
     return P2P_OK;
 }

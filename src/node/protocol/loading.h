@@ -7,7 +7,7 @@
 /** The link of such a site is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
 
-/** Set given.problem, or else given.census if the columns must be pooled. problem: of the program, or NULL. */
+/** Set given.problem, or else given.scan if the columns must be pooled. problem: of the program, or NULL. */
 p2p_status p2pi_loading_begin(p2pi_machine *self, p2p_problem *problem);
 
 /** Log the interpretation of a table. */

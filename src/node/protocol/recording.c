@@ -12,7 +12,7 @@ traffic_of(const p2pi_machine *self)
     const p2pi_output out = p2pi_outbox_totals(self->outbox);
 
     return (p2pi_traffic){ before->saved + out.saved, before->bytes_out + out.bytes,
-                           before->bytes_in + p2pi_conduct_intake(self->conduct, P2PI_NOBODY).bytes };
+                           before->bytes_in + p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).bytes };
 }
 
 p2p_view
@@ -33,10 +33,10 @@ p2pi_recording_report(p2pi_machine *self)
         .round = self->node.round,
         .x = p2pi_recording_point(self),
         .personal = p2pi_engine_personal(self->engine),
-        .vectors_sent = self->meetings ? p2pi_meetings_vectors(self->meetings) : (uint64_t)llround(counts.vectors),
+        .vectors_sent = self->pairwise ? p2pi_pairwise_vectors(self->pairwise) : (uint64_t)llround(counts.vectors),
         .bits_sent = counts.bits - 8 * traffic.saved,
-        .absences = p2pi_absences_list(p2pi_edge_news_absences(self->news), &self->node),
-        .absence_count = p2pi_edge_news_absences(self->news)->count,
+        .absences = p2pi_absences_list(p2pi_link_state_absences(self->link_state), &self->node),
+        .absence_count = p2pi_link_state_absences(self->link_state)->count,
         .bytes_out = traffic.bytes_out,
         .bytes_in = traffic.bytes_in,
         .neighbours = self->node.near.degree,
@@ -54,9 +54,9 @@ p2pi_recording_report(p2pi_machine *self)
     const int working = p2pi_processor_work(self->setup.processor, 0, 0);
 
     report.unconfirmed = p2pi_missing_unconfirmed(self->missing, &report.unconfirmed_count);
-    if (p2pi_watch_is_followed(self->watch))
+    if (p2pi_health_record_is_followed(self->health_record))
         p2pi_recording_health(self);
-    p2pi_watch_report(self->watch, &report);
+    p2pi_health_record_report(self->health_record, &report);
     p2pi_processor_work(self->setup.processor, working, 0);
 }
 
@@ -72,7 +72,7 @@ state_of(const p2pi_machine *self, size_t i)
     if (edge->standing == P2PI_GONE)
         return P2P_NEIGHBOUR_GONE;
     if (self->node.phase < P2PI_RUNNING)
-        return p2pi_sessions_met(self->sessions, i) ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_CONNECTING;
+        return p2pi_handshake_met(self->handshake, i) ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_CONNECTING;
     if (edge->standing == P2PI_AWAITED || edge->restore != P2PI_NEVER)
         return P2P_NEIGHBOUR_CONNECTING;
     return edge->standing == P2PI_LIVE ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_ABSENT;
@@ -84,10 +84,10 @@ describe(const p2pi_machine *self, size_t i, p2p_neighbour *out)
     out->rank = self->node.near.peers[i];
     out->state = state_of(self, i);
     out->bytes_out = p2pi_outbox_bytes_to(self->outbox, i);
-    out->bytes_in = p2pi_conduct_intake(self->conduct, i).bytes;
-    out->bad = p2pi_conduct_intake(self->conduct, i).invalid;
+    out->bytes_in = p2pi_quarantine_intake(self->quarantine, i).bytes;
+    out->bad = p2pi_quarantine_intake(self->quarantine, i).invalid;
     out->resyncs = self->node.edges[i].restored;
-    out->deadline = p2pi_timeouts_seconds(self->timeouts, i);
+    out->deadline = p2pi_failure_detector_seconds(self->failure_detector, i);
     snprintf(out->why, sizeof out->why, "%s", out->state != P2P_NEIGHBOUR_LIVE ? self->node.edges[i].why : "");
 }
 
@@ -103,7 +103,7 @@ p2pi_recording_health(p2pi_machine *self)
     g->node.seconds = p2pi_processor_time(self->setup.processor, self->node.now) - self->clock.started;
     g->node.bytes_out = traffic.bytes_out;
     g->node.bytes_in = traffic.bytes_in;
-    g->node.bad = p2pi_conduct_intake(self->conduct, P2PI_NOBODY).invalid;
+    g->node.bad = p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).invalid;
     if (self->engine != NULL) {
         g->node.compute = p2pi_engine_counts(self->engine).computing;
         g->node.residual = p2pi_optimality_verdict(self->optimality).bound;
@@ -111,15 +111,15 @@ p2pi_recording_health(p2pi_machine *self)
     }
     for (size_t i = 0; i < self->node.near.degree; i++)
         describe(self, i, &g->neighbours[i]);
-    p2pi_watch_publish(self->watch);
+    p2pi_health_record_publish(self->health_record);
     if (self->node.link != NULL) /* p2p_node_new calls no callback */
-        p2pi_watch_announce(self->watch);
+        p2pi_health_record_announce(self->health_record);
 }
 
 p2p_status
 p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity)
 {
-    return p2pi_watch_read(self->watch, out, neighbours, capacity);
+    return p2pi_health_record_read(self->health_record, out, neighbours, capacity);
 }
 
 /* ---- checkpoints */
@@ -128,7 +128,7 @@ static void
 list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 {
     p2pi_engine_memory(self->engine, p2pi_checkpoints_add, list);
-    p2pi_checkpoints_add(list, "calm", &self->stop.calm, sizeof self->stop.calm);
+    p2pi_checkpoints_add(list, "calm", &self->termination.calm, sizeof self->termination.calm);
     p2pi_checkpoints_add(list, "saved", &traffic->saved, sizeof traffic->saved);
     p2pi_checkpoints_add(list, "bytes out", &traffic->bytes_out, sizeof traffic->bytes_out);
     p2pi_checkpoints_add(list, "bytes in", &traffic->bytes_in, sizeof traffic->bytes_in);
@@ -155,11 +155,11 @@ static void
 list_requests(p2pi_machine *self, p2pi_checkpoints *list, uint8_t *options, size_t options_len)
 {
     size_t len;
-    void *kept = p2pi_models_kept(self->models, &len);
+    void *kept = p2pi_model_transfer_kept(self->model_transfer, &len);
 
     if (len > 0)
         p2pi_checkpoints_add(list, kept_name, kept, len);
-    if (options_len > 0 && options_len <= P2PI_OVERRIDES_BYTES)
+    if (options_len > 0 && options_len <= P2PI_OPTION_CHANGES_BYTES)
         p2pi_checkpoints_add(list, options_name, options, options_len);
 }
 
@@ -172,7 +172,7 @@ is_whole(const p2pi_machine *self)
 
 /* The list borrows these values until it is written. */
 typedef struct {
-    uint8_t options[P2PI_OVERRIDES_BYTES];
+    uint8_t options[P2PI_OPTION_CHANGES_BYTES];
     p2pi_traffic traffic;
 } copies;
 
@@ -182,7 +182,7 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, copies *c)
     c->traffic = traffic_of(self);
     list_state(self, list, &c->traffic);
     list_requests(self, list, c->options,
-                  self->overrides != NULL ? p2pi_overrides_write(self->overrides, c->options) : 0);
+                  self->option_changes != NULL ? p2pi_option_changes_write(self->option_changes, c->options) : 0);
     if (self->optimality != NULL)
         list_check(self, list);
 }
@@ -203,9 +203,9 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
 {
     copies c;
 
-    if (self->meetings != NULL || isnan(self->run.began) || self->node.round == 0)
+    if (self->pairwise != NULL || isnan(self->run.began) || self->node.round == 0)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: %s",
-                        self->meetings != NULL ? "the method has no common rounds" : "no round is complete");
+                        self->pairwise != NULL ? "the method has no common rounds" : "no round is complete");
     if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.kinship)) == NULL)
@@ -218,9 +218,9 @@ p2p_status
 p2pi_recording_load(p2pi_machine *self, uint32_t round)
 {
     const size_t len = p2pi_checkpoints_measure(self->checkpoints, round, options_name);
-    p2p_status st =
-        p2pi_models_keep(self->models, NULL, p2pi_checkpoints_measure(self->checkpoints, round, kept_name));
-    uint8_t options[P2PI_OVERRIDES_BYTES];
+    p2p_status st = p2pi_model_transfer_keep(self->model_transfer, NULL,
+                                             p2pi_checkpoints_measure(self->checkpoints, round, kept_name));
+    uint8_t options[P2PI_OPTION_CHANGES_BYTES];
 
     if (st != P2P_OK)
         return st;
@@ -229,7 +229,7 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
     if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) > 0)
         st = list_check(self, self->checkpoints);
     if (st != P2P_OK || (st = p2pi_checkpoints_load(self->checkpoints, round)) != P2P_OK) {
-        p2pi_models_keep(self->models, NULL, 0);
+        p2pi_model_transfer_keep(self->model_transfer, NULL, 0);
         return st;
     }
     self->node.round = self->resumed.round = round;

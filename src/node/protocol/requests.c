@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Seconds between two MEAN messages that accompany no vector. This keeps them below the rate limit (conduct.h). */
+/* Seconds between two MEAN messages that accompany no vector. This keeps them below the rate limit (quarantine.h). */
 static const double mean_pause = 0.005;
 
 static p2p_status
@@ -14,9 +14,10 @@ set_option(void *user, const char *option, const char *value, int apply)
 static p2p_status
 need_overrides(p2pi_machine *self)
 {
-    if (self->overrides == NULL)
-        self->overrides = p2pi_overrides_new(&self->node, self->outbox, self->meetings != NULL, set_option, self);
-    return self->overrides != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    if (self->option_changes == NULL)
+        self->option_changes =
+            p2pi_option_changes_new(&self->node, self->outbox, self->pairwise != NULL, set_option, self);
+    return self->option_changes != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }
 
 static p2p_status
@@ -36,7 +37,8 @@ p2pi_machine_set(p2pi_machine *self, const char *option, const char *value)
         return p2p_fail(P2P_EINVAL, "option %s: the run has ended", option);
     if (self->node.phase != P2PI_RUNNING)
         return p2p_fail(P2P_ETIMEDOUT, "option %s: the rounds have not begun: call again later", option);
-    return need_overrides(self) == P2P_OK ? p2pi_overrides_request(self->overrides, option, value) : P2P_ENOMEM;
+    return need_overrides(self) == P2P_OK ? p2pi_option_changes_request(self->option_changes, option, value)
+                                          : P2P_ENOMEM;
 }
 
 p2p_status
@@ -51,7 +53,7 @@ p2pi_machine_mean(p2pi_machine *self, double *values, size_t count)
 static uint64_t
 position_of(const p2pi_machine *self)
 {
-    if (self->meetings != NULL)
+    if (self->pairwise != NULL)
         return 1;
     return ((uint64_t)self->node.round << 32) + 1 + (self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0) +
            (self->run.activity == P2PI_LISTENING);
@@ -72,14 +74,14 @@ p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
 p2p_status
 p2pi_machine_keep(p2pi_machine *self, const void *bytes, size_t len)
 {
-    return p2pi_models_keep(self->models, bytes, len);
+    return p2pi_model_transfer_keep(self->model_transfer, bytes, len);
 }
 
 size_t
 p2pi_machine_kept(const p2pi_machine *self, void *bytes, size_t capacity)
 {
     size_t len;
-    const void *kept = p2pi_models_kept(self->models, &len);
+    const void *kept = p2pi_model_transfer_kept(self->model_transfer, &len);
 
     if (bytes != NULL && len > 0)
         memcpy(bytes, kept, len < capacity ? len : capacity);
@@ -97,8 +99,8 @@ p2pi_requests_blocked(const p2pi_machine *self)
 void
 p2pi_requests_send(p2pi_machine *self)
 {
-    if (self->overrides != NULL)
-        p2pi_overrides_send(self->overrides);
+    if (self->option_changes != NULL)
+        p2pi_option_changes_send(self->option_changes);
     if (self->means != NULL)
         p2pi_means_send(self->means, 0);
 }
@@ -106,8 +108,8 @@ p2pi_requests_send(p2pi_machine *self)
 void
 p2pi_requests_repeat(p2pi_machine *self, size_t i)
 {
-    if (self->overrides != NULL && p2pi_takes_part(&self->node, i))
-        p2pi_overrides_repeat(self->overrides, i);
+    if (self->option_changes != NULL && p2pi_takes_part(&self->node, i))
+        p2pi_option_changes_repeat(self->option_changes, i);
     if (self->means != NULL)
         p2pi_means_repeat(self->means);
 }
@@ -116,8 +118,8 @@ void
 p2pi_requests_tick(p2pi_machine *self, int due)
 {
     for (size_t i = 0; due && i < self->node.near.degree; i++)
-        if (self->overrides != NULL && p2pi_takes_part(&self->node, i))
-            p2pi_overrides_repeat(self->overrides, i);
+        if (self->option_changes != NULL && p2pi_takes_part(&self->node, i))
+            p2pi_option_changes_repeat(self->option_changes, i);
     if (self->means == NULL)
         return;
     if (due)
@@ -129,19 +131,19 @@ p2pi_requests_tick(p2pi_machine *self, int due)
 
 /* A message that cannot be used yet, or for which there is no memory, counts as lost. It will be repeated. */
 p2pi_change
-p2pi_requests_take(p2pi_machine *self, const p2pi_letter *letter)
+p2pi_requests_take(p2pi_machine *self, const p2pi_node_message *message)
 {
-    const p2pi_header *h = &letter->header;
+    const p2pi_header *h = &message->header;
     p2p_status st = P2P_OK;
 
     if (h->kind == P2PI_MEAN && need_means(self) == P2P_OK)
-        st = p2pi_means_take(self->means, letter);
+        st = p2pi_means_take(self->means, message);
     if (h->kind == P2PI_SET && self->engine != NULL && need_overrides(self) == P2P_OK)
-        st = p2pi_overrides_read(self->overrides, letter->from, h->round, letter->payload, h->payload);
+        st = p2pi_option_changes_read(self->option_changes, message->from, h->round, message->payload, h->payload);
     if (st == P2P_EPROTO)
         return P2PI_INVALID;
-    return self->meetings != NULL || p2pi_conduct_accompanies(self->conduct, letter->from) ? P2PI_NO_CHANGE
-                                                                                           : P2PI_UNNEEDED;
+    return self->pairwise != NULL || p2pi_quarantine_accompanies(self->quarantine, message->from) ? P2PI_NO_CHANGE
+                                                                                                  : P2PI_UNNEEDED;
 }
 
 p2p_status
@@ -149,5 +151,5 @@ p2pi_requests_resume(p2pi_machine *self, const uint8_t *table, size_t len)
 {
     if (need_overrides(self) != P2P_OK)
         return P2P_ENOMEM;
-    return p2pi_overrides_read(self->overrides, P2PI_NOBODY, self->node.round, table, len);
+    return p2pi_option_changes_read(self->option_changes, P2PI_NOBODY, self->node.round, table, len);
 }

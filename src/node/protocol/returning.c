@@ -37,7 +37,7 @@ leader(const p2pi_machine *self, size_t in_hop)
 static int
 follows(const p2pi_machine *self, size_t i)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
 
     if (!p2pi_engine_traits_of(self->engine)->ring)
         return leader(self, self->run.expected) == i;
@@ -61,7 +61,7 @@ leads_roots(p2pi_machine *self)
 {
     if (!self->apart)
         return 0;
-    self->apart = !p2pi_edge_news_is_clique(self->news);
+    self->apart = !p2pi_link_state_is_clique(self->link_state);
     self->drifting = self->apart ? self->drifting + 1 : 0;
     return self->drifting > SETTLING || leader(self, 0) == P2PI_NOBODY;
 }
@@ -101,8 +101,8 @@ use_state(p2pi_machine *self, size_t i, const uint8_t *state, size_t len)
         (catches_up(self, i) && p2pi_engine_follow(self->engine, state, len) != P2P_OK))
         return P2P_EPROTO;
     p2pi_changes_edge_up(self, i);
-    p2pi_edge_news_repeat(self->news, i);
-    p2pi_skipping_repeat(self->skipping, i);
+    p2pi_link_state_repeat(self->link_state, i);
+    p2pi_round_skip_repeat(self->round_skip, i);
     return P2P_OK;
 }
 
@@ -148,7 +148,7 @@ restore_edge(p2pi_machine *self, size_t i)
     if (round != self->node.round)
         return;
     p2pi_members_set(self->members, i, P2PI_AWAITED);
-    p2pi_timeouts_note(self->timeouts, i, P2PI_SIGN_REJOINED);
+    p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_REJOINED);
     p2pi_requests_repeat(self, i);
     send_state(self, i);
     p2pi_returning_state(self, i);
@@ -160,15 +160,15 @@ p2pi_returning_round(p2pi_machine *self)
 {
     uint32_t next;
 
-    skip_to(self, p2pi_skipping_round(self->skipping));
+    skip_to(self, p2pi_round_skip_round(self->round_skip));
     while ((next = p2pi_members_next_restore(self->members)) != P2PI_NEVER) {
-        next = p2pi_skipping_goal(self->skipping, next);
-        if (p2pi_members_live(self->members) == 0 && !p2pi_skipping_allows(self->skipping, next))
+        next = p2pi_round_skip_goal(self->round_skip, next);
+        if (p2pi_members_live(self->members) == 0 && !p2pi_round_skip_allows(self->round_skip, next))
             return;
         if (p2pi_members_live(self->members) == 0)
             skip_to(self, next);
         else if (next > self->node.round)
-            p2pi_skipping_propose(self->skipping, next);
+            p2pi_round_skip_propose(self->round_skip, next);
         for (size_t i = 0; i < self->node.near.degree; i++)
             restore_edge(self, i);
         if (p2pi_members_live(self->members) > 0)

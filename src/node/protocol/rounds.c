@@ -30,7 +30,7 @@ stopwatch(const p2pi_machine *self)
 static void
 provide_buffers(p2pi_machine *self)
 {
-    if (self->meetings == NULL && self->node.phase == P2PI_RUNNING)
+    if (self->pairwise == NULL && self->node.phase == P2PI_RUNNING)
         p2pi_engine_place(self->engine, p2pi_outbox_buffer, self->outbox);
 }
 
@@ -40,7 +40,7 @@ provide_buffers(p2pi_machine *self)
 static void
 open_edge(p2pi_machine *self, size_t i, int joining)
 {
-    p2pi_timeouts_note(self->timeouts, i, P2PI_SIGN_EXPECTED);
+    p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_EXPECTED);
     if (!joining && p2pi_quorum_includes(&self->node, i))
         p2pi_members_set(self->members, i, P2PI_LIVE);
     if (!joining)
@@ -48,7 +48,7 @@ open_edge(p2pi_machine *self, size_t i, int joining)
     p2pi_engine_drop(self->engine, i);
     if (self->node.edges[i].standing == P2PI_ABSENT)
         p2pi_members_explain(self->members, i, "not yet joined");
-    if (self->meetings == NULL && p2pi_sessions_met(self->sessions, i))
+    if (self->pairwise == NULL && p2pi_handshake_met(self->handshake, i))
         p2pi_members_invite(self->members, i);
 }
 
@@ -85,29 +85,29 @@ open_edges(p2pi_machine *self, int joining)
 void
 p2pi_rounds_start(p2pi_machine *self, int joining)
 {
-    p2pi_facts *node = &self->node;
+    p2pi_node_state *node = &self->node;
 
     node->phase = P2PI_RUNNING;
     self->run.waits_since = node->now;
     p2pi_node_log(node, 2, joining ? "joining a swarm that is in its rounds" : "the rounds begin");
     p2pi_node_log(node, 2, "parameters: %s", p2pi_engine_parameters(self->engine));
-    log_warning(self, node->plan->parent[node->rank] == node->rank ? 1 : 3);
-    if (self->alignment != NULL && node->near.degree < 3 * node->tolerated)
+    log_warning(self, node->layout->parent[node->rank] == node->rank ? 1 : 3);
+    if (self->model_sync != NULL && node->near.degree < 3 * node->tolerated)
         p2pi_node_log(node, 1, "a node that equivocates can drive %zu roots apart: use %zu nodes, or topology star",
                       node->near.degree + 1, 3 * node->tolerated + 1);
     if (joining)
-        p2pi_absences_join(p2pi_edge_news_absences(self->news), node);
+        p2pi_absences_join(p2pi_link_state_absences(self->link_state), node);
     if (self->stalls != NULL)
         p2pi_stalls_start(self->stalls);
     provide_buffers(self);
     open_edges(self, joining);
-    if (self->meetings != NULL) {
+    if (self->pairwise != NULL) {
         for (size_t i = 0; i < node->near.degree; i++)
             p2pi_pairing_rejoin(self, i);
-        p2pi_meetings_announce(self->meetings);
+        p2pi_pairwise_announce(self->pairwise);
         p2pi_ending_count(self);
     }
-    p2pi_watch_round(self->watch);
+    p2pi_health_record_round(self->health_record);
 }
 
 /* ---- hops */
@@ -121,12 +121,12 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
     if (self->run.hops == 0 && task->number == 0) {
         p2pi_requests_send(self);
         p2pi_returning_lead(self);
-        p2pi_alignment_send(self->alignment);
+        p2pi_model_sync_send(self->model_sync);
     }
     if (self->optimality != NULL && task->number == 0)
         p2pi_optimality_send(self->optimality, self->run.hops);
     if ((st = p2pi_outbox_vector(self->outbox, task, &header)) == P2P_OK)
-        st = p2pi_seals_sent(self->seals, &header, task);
+        st = p2pi_signed_digests_sent(self->signed_digests, &header, task);
     if (p2pi_has_own_loop(self)) /* see watch_sends in ticks.c */
         return st;
     for (size_t i; st == P2P_OK && (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
@@ -172,7 +172,7 @@ p2pi_rounds_deliver(p2pi_machine *self, size_t i)
     }
     if (!p2pi_inbox_waits(self->inbox, i))
         return P2PI_NO_CHANGE;
-    change = p2pi_inbox_overtaken(self->inbox, i, p2pi_skipping_target(self->skipping, i));
+    change = p2pi_inbox_overtaken(self->inbox, i, p2pi_round_skip_target(self->round_skip, i));
     if (change == P2PI_NO_CHANGE && self->node.edges[i].leaving)
         return p2pi_because(P2PI_CLOSED, "%s", self->node.edges[i].why);
     return change;
@@ -214,7 +214,7 @@ close_in_engine(p2pi_machine *self)
     p2p_status st;
 
     if (self->run.hops == 0)
-        p2pi_alignment_apply(self->alignment);
+        p2pi_model_sync_apply(self->model_sync);
     if (self->gauges != NULL && self->gauges->ticked)
         measure_consensus(self);
     begun = stopwatch(self);
@@ -272,7 +272,7 @@ close_hop(p2pi_machine *self)
 static void
 choose_pace(p2pi_machine *self)
 {
-    if (p2pi_optimality_awaits_return(self->optimality) && self->stop.stop == P2PI_NEVER && self->run.hops > 0)
+    if (p2pi_optimality_awaits_return(self->optimality) && self->termination.stop == P2PI_NEVER && self->run.hops > 0)
         self->run.rests_until = self->clock.due;
 }
 
@@ -287,22 +287,22 @@ close_round(p2pi_machine *self)
     self->node.round++;
     if (self->optimality != NULL)
         p2pi_optimality_round(self->optimality, p2pi_engine_iterate(self->engine));
-    if (self->overrides != NULL && self->run.hops > 0)
-        p2pi_overrides_count(self->overrides);
+    if (self->option_changes != NULL && self->run.hops > 0)
+        p2pi_option_changes_count(self->option_changes);
     log_warning(self, 1);
-    reports = p2pi_watch_round(self->watch);
-    if (self->meetings == NULL) {
-        p2pi_timeouts_round(self->timeouts);
+    reports = p2pi_health_record_round(self->health_record);
+    if (self->pairwise == NULL) {
+        p2pi_failure_detector_round(self->failure_detector);
         p2pi_ending_vote(self);
     } else
         self->run.waits_since = self->node.now;
     if (reports && p2pi_ending_due(self) == P2P_END_NONE)
         p2pi_recording_report(self);
-    if (p2pi_edge_news_review(self->news))
+    if (p2pi_link_state_review(self->link_state))
         p2pi_changes_graph(self);
     p2pi_missing_review(self->missing);
     choose_pace(self);
-    p2pi_seals_round(self->seals);
+    p2pi_signed_digests_round(self->signed_digests);
     p2pi_recording_save(self);
 }
 
@@ -362,22 +362,22 @@ prepare_round(p2pi_machine *self)
         p2pi_ending_finish(self, P2P_END_LEFT);
         return 0;
     }
-    p2pi_outbox_vote(self->outbox, self->stop.calm, self->stop.stop, 0);
+    p2pi_outbox_vote(self->outbox, self->termination.calm, self->termination.stop, 0);
     return !p2pi_changes_alone(self);
 }
 
 static void
 begin_round(p2pi_machine *self)
 {
-    p2pi_models_serve(self->models, p2pi_engine_iterate(self->engine)); /* the deferred requests */
-    if (!(self->meetings != NULL ? p2pi_pairing_continues(self) : prepare_round(self)))
+    p2pi_model_transfer_serve(self->model_transfer, p2pi_engine_iterate(self->engine)); /* the deferred requests */
+    if (!(self->pairwise != NULL ? p2pi_pairing_continues(self) : prepare_round(self)))
         return;
     self->run.activity = P2PI_COMPUTING;
     self->run.hops = 0;
-    if (self->meetings != NULL)
+    if (self->pairwise != NULL)
         p2pi_requests_send(self);
-    if (self->overrides != NULL)
-        p2pi_overrides_apply(self->overrides);
+    if (self->option_changes != NULL)
+        p2pi_option_changes_apply(self->option_changes);
     p2pi_engine_round(self->engine, self->node.round);
     compute(self);
 }
@@ -396,7 +396,7 @@ p2pi_machine_ready(const p2pi_machine *self)
     case P2PI_RESTORING:
         return !p2pi_returning_waits(self);
     default:
-        return self->meetings != NULL ? p2pi_meetings_ready(self->meetings) : !p2pi_members_paused(self->members);
+        return self->pairwise != NULL ? p2pi_pairwise_ready(self->pairwise) : !p2pi_members_paused(self->members);
     }
 }
 
@@ -415,7 +415,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
         close_hop(self);
     if (self->run.activity == P2PI_COMPUTING) {
         compute(self);
-        if (self->setup.separate || self->meetings != NULL)
+        if (self->setup.separate || self->pairwise != NULL)
             return;
     }
     if (self->run.activity < P2PI_COMPUTING)

@@ -33,10 +33,10 @@ store_start(p2pi_machine *self)
     p2p_vec x;
 
     if (self->setup.start.data != NULL) {
-        p2pi_models_borrow(self->models, self->setup.start);
+        p2pi_model_transfer_borrow(self->model_transfer, self->setup.start);
         return P2P_OK;
     }
-    if ((x = p2pi_models_own(self->models)).data == NULL)
+    if ((x = p2pi_model_transfer_own(self->model_transfer)).data == NULL)
         return p2pi_fail_memory("node", x.dim * p2p_dtype_size(x.type));
     return p2p_problem_start(self->given.problem, x);
 }
@@ -51,7 +51,7 @@ add_digest(p2pi_machine *self, p2pi_numbers *own)
         return P2P_OK;
     if ((st = store_start(self)) != P2P_OK)
         return st;
-    own->values[own->count++] = self->node.tolerated == 0 ? p2pi_models_digest(self->models) : 0;
+    own->values[own->count++] = self->node.tolerated == 0 ? p2pi_model_transfer_digest(self->model_transfer) : 0;
     own->values[own->count++] = -own->values[P2PI_AGREED_DIGEST];
     return P2P_OK;
 }
@@ -59,17 +59,17 @@ add_digest(p2pi_machine *self, p2pi_numbers *own)
 static p2p_view
 start_of(const p2pi_machine *self)
 {
-    const p2p_view stored = p2pi_models_start(self->models, 1);
+    const p2p_view stored = p2pi_model_transfer_start(self->model_transfer, 1);
 
-    return stored.data != NULL ? p2pi_models_start(self->models, averages_starts(self))
+    return stored.data != NULL ? p2pi_model_transfer_start(self->model_transfer, averages_starts(self))
                                : p2p_view_of(self->setup.start);
 }
 
 static void
 serve(p2pi_machine *self)
 {
-    p2pi_models_serve(self->models,
-                      self->node.phase == P2PI_RUNNING ? p2pi_engine_iterate(self->engine) : (p2p_view){ 0 });
+    p2pi_model_transfer_serve(self->model_transfer,
+                              self->node.phase == P2PI_RUNNING ? p2pi_engine_iterate(self->engine) : (p2p_view){ 0 });
 }
 
 /* Parts change one after the other. They are from one round between two rounds, and until a layer is reported. */
@@ -84,7 +84,7 @@ void
 p2pi_starting_reply(p2pi_machine *self, size_t i)
 {
     if (may_be_mixed(self))
-        p2pi_models_defer(self->models, i);
+        p2pi_model_transfer_defer(self->model_transfer, i);
     else
         serve(self);
 }
@@ -93,19 +93,19 @@ p2pi_starting_reply(p2pi_machine *self, size_t i)
 static int
 has_model(p2pi_machine *self)
 {
-    const p2pi_numbers *agreed = &p2pi_agreement_results(self->agreement)->agreed[0];
+    const p2pi_numbers *agreed = &p2pi_start_values_results(self->start_values)->agreed[0];
     const double *digests = agreed->values + P2PI_AGREED_DIGEST;
     int known;
 
     if (self->node.phase == P2PI_AGREEING && agreed->count > P2PI_AGREED_DIGEST &&
         (self->node.tolerated > 0 || digests[0] != -digests[1]) &&
-        !p2pi_ending_ok(self, p2pi_models_fetch(self->models, P2PI_NOBODY, averages_starts(self))))
+        !p2pi_ending_ok(self, p2pi_model_transfer_fetch(self->model_transfer, P2PI_NOBODY, averages_starts(self))))
         return 0;
-    known = p2pi_models_choose(self->models);
+    known = p2pi_model_transfer_choose(self->model_transfer);
     serve(self);
     for (size_t i = 0; !known && i < self->node.near.degree; i++)
-        if (p2pi_sessions_met(self->sessions, i))
-            p2pi_models_ask(self->models, i);
+        if (p2pi_handshake_met(self->handshake, i))
+            p2pi_model_transfer_ask(self->model_transfer, i);
     return known;
 }
 
@@ -114,14 +114,15 @@ has_model(p2pi_machine *self)
 size_t
 p2pi_machine_longest(const p2pi_machine *self)
 {
-    const size_t model = self->node.dim * p2p_dtype_size(self->node.type) + p2pi_models_kept_most(&self->node);
+    const size_t model =
+        self->node.dim * p2p_dtype_size(self->node.type) + p2pi_model_transfer_kept_most(&self->node);
     const p2pi_engine_traits *t;
 
     if (self->engine == NULL)
         return SIZE_MAX;
     t = p2pi_engine_traits_of(self->engine);
-    return P2PI_STATE_AT +
-           MAX(MAX(t->longest, t->shared), MAX(model, self->pooling != NULL ? P2PI_POOLING_BYTES : 0));
+    return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared),
+                               MAX(model, self->column_statistics != NULL ? P2PI_COLUMN_STATISTICS_BYTES : 0));
 }
 
 static p2p_status
@@ -131,21 +132,21 @@ fit_components(p2pi_machine *self)
     const p2pi_description *v = self->node.values;
     const p2p_vec model = p2pi_engine_root_model(self->engine);
 
-    if (self->pooling != NULL && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
+    if (self->column_statistics != NULL && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
         return p2p_fail(P2P_ENOTSUP, "method %s: messages of %zu bytes: expected at most %d with shard own",
                         v->method.s, p2pi_machine_longest(self), P2PI_OPEN_LONGEST);
     if (traits->messages > UINT16_MAX)
         return p2p_fail(P2P_ENOTSUP, "method %s: %zu messages in a hop: expected at most %d", v->method.s,
                         traits->messages, UINT16_MAX);
-    if (traits->meets && (self->seals != NULL || self->checkpoints != NULL))
+    if (traits->meets && (self->signed_digests != NULL || self->checkpoints != NULL))
         return p2p_fail(P2P_ENOTSUP, "method %s: its nodes have no rounds in common for %s", v->method.s,
-                        self->seals != NULL ? "digest-every" : "checkpoints");
-    if (!traits->uniform && self->seals != NULL)
+                        self->signed_digests != NULL ? "digest-every" : "checkpoints");
+    if (!traits->uniform && self->signed_digests != NULL)
         return p2p_fail(P2P_ENOTSUP,
                         "digest-every: method %s on topology %s sends different vectors to its neighbours",
                         v->method.s, v->topology.s);
-    if ((traits->meets && (self->meetings = p2pi_meetings_new(&self->node, self->outbox)) == NULL) ||
-        (model.data != NULL && (self->alignment = p2pi_alignment_new(&self->node, self->outbox, model)) == NULL))
+    if ((traits->meets && (self->pairwise = p2pi_pairwise_new(&self->node, self->outbox)) == NULL) ||
+        (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL))
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     return p2pi_outbox_reserve(self->outbox, traits->messages);
 }
@@ -154,9 +155,9 @@ void
 p2pi_starting_discard_engine(p2pi_machine *self)
 {
     p2pi_engine_destroy(&self->engine);
-    p2pi_alignment_clear(self->alignment);
-    self->alignment = NULL;
-    self->meetings = NULL;
+    p2pi_model_sync_clear(self->model_sync);
+    self->model_sync = NULL;
+    self->pairwise = NULL;
 }
 
 /* constants: numbers of phase 0 of the agreement. *out points to `compressor`. */
@@ -169,8 +170,8 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
     *out = (p2pi_engine_config){
         .rank = self->node.rank,
         .seed = (uint64_t)v->seed,
-        .topology = self->node.plan->topology,
-        .figures = &self->node.plan->figures,
+        .topology = self->node.layout->topology,
+        .figures = &self->node.layout->figures,
         .problem = self->given.problem,
         .method = v->method.s,
         .compressor = compressor,
@@ -264,7 +265,7 @@ own_constants(p2pi_machine *self, p2pi_numbers *out)
 static p2p_status
 make_stable_engine(p2pi_machine *self)
 {
-    p2pi_numbers constants = p2pi_agreement_results(self->agreement)->agreed[0];
+    p2pi_numbers constants = p2pi_start_values_results(self->start_values)->agreed[0];
     double smoothness, convexity;
     p2p_status st = make_engine(self, constants.values);
 
@@ -315,7 +316,7 @@ use_agreed_numbers(p2pi_machine *self)
     const size_t count = p2pi_engine_agreement(self->engine, &values);
 
     for (size_t i = 0; i < count; i++)
-        *values[i] = p2pi_agreement_results(self->agreement)->agreed[1].values[i];
+        *values[i] = p2pi_start_values_results(self->start_values)->agreed[1].values[i];
 }
 
 /*
@@ -330,7 +331,7 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
 
     if (st != P2P_OK)
         return st;
-    if (!joining || p2pi_models_round(self->models) <= round || averages_starts(self) ||
+    if (!joining || p2pi_model_transfer_round(self->model_transfer) <= round || averages_starts(self) ||
         p2pi_engine_personal(self->engine).data != NULL) {
         p2pi_node_log(&self->node, 2, joining ? "continues from its state after round %u" : "resumes from round %u",
                       round);
@@ -352,9 +353,10 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
 static void
 choose_first_round(p2pi_machine *self)
 {
-    const uint32_t round = p2pi_models_round(self->models), last = (uint32_t)self->node.values->rounds - 1;
+    const uint32_t round = p2pi_model_transfer_round(self->model_transfer),
+                   last = (uint32_t)self->node.values->rounds - 1;
 
-    if (self->meetings != NULL)
+    if (self->pairwise != NULL)
         self->node.round = MAX(self->node.round, MIN(round, last));
     else if (p2pi_has_own_loop(self) && round >= self->node.round && round < last)
         self->node.round = round + (p2pi_engine_traits_of(self->engine)->repeats != 0);
@@ -363,7 +365,7 @@ choose_first_round(p2pi_machine *self)
 static p2p_status
 begin(p2pi_machine *self, int joining)
 {
-    const p2pi_numbers *agreed = &p2pi_agreement_results(self->agreement)->agreed[1];
+    const p2pi_numbers *agreed = &p2pi_start_values_results(self->start_values)->agreed[1];
     uint32_t round = p2pi_checkpoints_newest(self->checkpoints);
     p2p_status st = joining ? P2P_OK : p2pi_checkpoints_choose(self->checkpoints, self->node.rank, agreed, &round);
 
@@ -378,10 +380,10 @@ begin(p2pi_machine *self, int joining)
         return st;
     if (joining) {
         choose_first_round(self);
-        p2pi_stop_start(&self->stop);
+        p2pi_termination_start(&self->termination);
         p2pi_optimality_reset(self->optimality);
     }
-    p2pi_models_clear(self->models);
+    p2pi_model_transfer_clear(self->model_transfer);
     p2pi_rounds_start(self, joining);
     serve(self);
     return P2P_OK;
@@ -390,13 +392,13 @@ begin(p2pi_machine *self, int joining)
 static p2p_status
 report_numbers(p2pi_machine *self)
 {
-    const int searches = self->node.values->search && p2pi_agreement_results(self->agreement)->phases == 0;
+    const int searches = self->node.values->search && p2pi_start_values_results(self->start_values)->phases == 0;
     p2pi_numbers total = { 0 };
-    p2p_status st = p2pi_agreement_report(self->agreement, &total);
+    p2p_status st = p2pi_start_values_report(self->start_values, &total);
 
     if (st != P2P_OK || total.count == 0 || (searches && (st = add_factors(self, total.values)) != P2P_OK))
         return st;
-    p2pi_agreement_conclude(self->agreement, &total);
+    p2pi_start_values_conclude(self->start_values, &total);
     return P2P_OK;
 }
 
@@ -408,7 +410,7 @@ propose(p2pi_machine *self, p2p_status (*numbers_of)(p2pi_machine *, p2pi_number
 
     if (st != P2P_OK)
         return st;
-    p2pi_agreement_propose(self->agreement, &own);
+    p2pi_start_values_propose(self->start_values, &own);
     return report_numbers(self);
 }
 
@@ -417,8 +419,8 @@ open_agreement(p2pi_machine *self)
 {
     self->node.phase = P2PI_AGREEING;
     for (size_t i = 0; i < self->node.near.degree; i++)
-        p2pi_timeouts_note(self->timeouts, i, P2PI_SIGN_EXPECTED);
-    if (self->node.plan->parent[self->node.rank] == P2PI_CUT_OFF)
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_EXPECTED);
+    if (self->node.layout->parent[self->node.rank] == P2PI_CUT_OFF)
         return p2p_fail(P2P_EINVAL,
                         "node %u: cannot start: every path to the other nodes leads through a node without a key",
                         self->node.rank);
@@ -435,12 +437,12 @@ prepare_join(p2pi_machine *self, size_t i)
 
     self->node.phase = P2PI_JOINING;
     p2pi_starting_discard_engine(self);
-    p2pi_models_clear(self->models);
+    p2pi_model_transfer_clear(self->model_transfer);
     if ((st = own_constants(self, &own)) != P2P_OK ||
-        (st = p2pi_agreement_join(self->agreement, 0, &own)) != P2P_OK || has_state ||
+        (st = p2pi_start_values_join(self->start_values, 0, &own)) != P2P_OK || has_state ||
         (st = store_start(self)) != P2P_OK)
         return st;
-    return p2pi_models_fetch(self->models, i, averages_starts(self));
+    return p2pi_model_transfer_fetch(self->model_transfer, i, averages_starts(self));
 }
 
 static p2p_status
@@ -450,7 +452,7 @@ join(p2pi_machine *self)
     p2p_status st = own_numbers(self, &own);
 
     if (st == P2P_OK)
-        st = p2pi_agreement_join(self->agreement, 1, &own);
+        st = p2pi_start_values_join(self->start_values, 1, &own);
     return st == P2P_OK ? begin(self, 1) : st;
 }
 
@@ -460,21 +462,21 @@ leave_opening(p2pi_machine *self)
 {
     if (self->guide != P2PI_NOBODY)
         return self->given.problem != NULL ? prepare_join(self, self->guide) : P2P_OK;
-    if (self->given.problem == NULL && self->node.plan->parent[self->node.rank] != P2PI_CUT_OFF)
+    if (self->given.problem == NULL && self->node.layout->parent[self->node.rank] != P2PI_CUT_OFF)
         return P2P_OK;
-    return p2pi_sessions_complete(self->sessions) ? open_agreement(self) : P2P_OK;
+    return p2pi_handshake_complete(self->handshake) ? open_agreement(self) : P2P_OK;
 }
 
 /* Neighbours reconnect at different times. A program waits a second for all of them (see choose_first_round). */
 static int
 awaits_handshakes(const p2pi_machine *self)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
 
-    if (!p2pi_has_own_loop(self) || node->plan->figures.diameter > 1 || node->now - self->clock.started > 1)
+    if (!p2pi_has_own_loop(self) || node->layout->figures.diameter > 1 || node->now - self->clock.started > 1)
         return 0;
     for (size_t i = 0; i < node->near.degree; i++)
-        if (!p2pi_sessions_met(self->sessions, i))
+        if (!p2pi_handshake_met(self->handshake, i))
             return 1;
     return 0;
 }
@@ -482,7 +484,7 @@ awaits_handshakes(const p2pi_machine *self)
 void
 p2pi_starting_advance(p2pi_machine *self, int report)
 {
-    const p2pi_welcome *results = p2pi_agreement_results(self->agreement);
+    const p2pi_welcome *results = p2pi_start_values_results(self->start_values);
 
     p2pi_ending_ok(self, p2pi_loading_advance(self));
     if (self->node.phase == P2PI_OPENING)
@@ -505,7 +507,7 @@ p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
     const p2pi_phase phase = self->node.phase;
 
     if (welcome->phases == P2PI_AGREE_PHASES && (phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->behind)) &&
-        p2pi_agreement_welcome(self->agreement, i, welcome)) {
+        p2pi_start_values_welcome(self->start_values, i, welcome)) {
         self->guide = i;
         if (self->given.problem != NULL)
             p2pi_ending_ok(self, prepare_join(self, i));
@@ -516,5 +518,5 @@ void
 p2pi_starting_behind(p2pi_machine *self, size_t i)
 {
     self->behind = 1;
-    p2pi_sessions_greet_again(self->sessions, i);
+    p2pi_handshake_greet_again(self->handshake, i);
 }

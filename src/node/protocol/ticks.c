@@ -14,7 +14,7 @@ static void
 greet_all(p2pi_machine *self)
 {
     for (size_t i = 0; i < self->node.near.degree; i++)
-        p2pi_sessions_greet(self->sessions, i);
+        p2pi_handshake_greet(self->handshake, i);
 }
 
 void
@@ -30,15 +30,15 @@ p2pi_machine_start(p2pi_machine *self, double now)
 static p2p_status
 watch_agreement(p2pi_machine *self)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
     size_t failed = 0;
 
     for (size_t i = 0; i < node->near.degree; i++) {
         if (!p2pi_quorum_includes(node, i))
             continue;
         p2pi_outbox_control(self->outbox, i, P2PI_ALIVE, 0, NULL, 0);
-        if (node->now - p2pi_timeouts_heard_at(self->timeouts, i) > node->values->connect_timeout &&
-            p2pi_timeouts_expired(self->timeouts, i, 0) && ++failed > p2pi_doubted(node))
+        if (node->now - p2pi_failure_detector_heard_at(self->failure_detector, i) > node->values->connect_timeout &&
+            p2pi_failure_detector_expired(self->failure_detector, i, 0) && ++failed > p2pi_doubted(node))
             return p2pi_fail_context(P2P_ETIMEDOUT, "node %u: node %u failed before the first round", node->rank,
                                      node->near.peers[i]);
     }
@@ -50,7 +50,7 @@ tick_before_rounds(p2pi_machine *self)
 {
     greet_all(self);
     if (self->node.phase == P2PI_OPENING)
-        p2pi_ending_ok(self, p2pi_sessions_wait(self->sessions, self->clock.started));
+        p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, self->clock.started));
     else if (self->node.phase == P2PI_AGREEING)
         p2pi_ending_ok(self, watch_agreement(self));
     p2pi_starting_advance(self, 1);
@@ -95,20 +95,20 @@ send_sign_of_life(p2pi_machine *self, size_t i)
 static double
 lag_timeout(const p2pi_machine *self, int lags)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
 
-    if (node->waiting == 0 && node->round - self->resumed.round <= node->plan->figures.diameter)
+    if (node->waiting == 0 && node->round - self->resumed.round <= node->layout->figures.diameter)
         return fmax(node->values->round_timeout, node->values->round_timeout_most);
-    return lags ? p2pi_timeouts_confirmed(self->timeouts) : node->values->round_timeout;
+    return lags ? p2pi_failure_detector_confirmed(self->failure_detector) : node->values->round_timeout;
 }
 
 /* At most f neighbours could keep a node that rejoins in old rounds, until the other nodes quarantine it. */
 static p2pi_change
 judge_lag(p2pi_machine *self, size_t i)
 {
-    if (p2pi_timeouts_expired(self->timeouts, i, self->run.waits_since))
+    if (p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
         return P2PI_LOST;
-    if (p2pi_members_live(self->members) <= p2pi_doubted(&self->node) && p2pi_skipping_is_awaited(self->skipping))
+    if (p2pi_members_live(self->members) <= p2pi_doubted(&self->node) && p2pi_round_skip_is_awaited(self->round_skip))
         return p2pi_because(P2PI_LOST, "more neighbours wait for this node");
     return p2pi_stalls_lags(self->stalls, i);
 }
@@ -143,12 +143,13 @@ mean_is_overdue(const p2pi_machine *self)
 static void
 watch_mean(p2pi_machine *self)
 {
-    if (mean_is_overdue(self) && p2pi_edge_news_correct(self->news))
+    if (mean_is_overdue(self) && p2pi_link_state_correct(self->link_state))
         p2pi_changes_graph(self);
     for (size_t i = 0; i < self->node.near.degree && (p2pi_requests_blocked(self) || mean_is_overdue(self)); i++)
         if (p2pi_takes_part(&self->node, i) && self->node.edges[i].leaving)
             p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "%s", self->node.edges[i].why));
-        else if (p2pi_takes_part(&self->node, i) && p2pi_timeouts_expired(self->timeouts, i, self->run.waits_since))
+        else if (p2pi_takes_part(&self->node, i) &&
+                 p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
             p2pi_changes_apply(self, i, P2PI_LOST);
 }
 
@@ -165,7 +166,7 @@ watch_sends(p2pi_machine *self)
 static void
 tick_in_rounds(p2pi_machine *self)
 {
-    const p2pi_facts *node = &self->node;
+    const p2pi_node_state *node = &self->node;
     const int speaks = node->now - self->clock.alive_at >= node->values->round_timeout / 16;
     const int idle = speaks && node->now - self->run.waits_since > node->values->round_timeout / 8;
     const int reports_round = p2pi_doubted(node) > 0 ? speaks : idle; /* for stalls.h */
@@ -175,17 +176,17 @@ tick_in_rounds(p2pi_machine *self)
     if (speaks)
         self->clock.alive_at = node->now;
     for (size_t i = 0; i < node->near.degree; i++) {
-        if (is_awaited(self, i) && p2pi_timeouts_expired(self->timeouts, i, self->run.waits_since))
+        if (is_awaited(self, i) && p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
             p2pi_changes_apply(self, i, P2PI_LOST);
         else if (p2pi_takes_part(node, i) ? idle : reports_round && node->edges[i].restore != P2PI_NEVER)
             send_sign_of_life(self, i);
-        else if (speaks && p2pi_sessions_met(self->sessions, i) && p2pi_skipping_can_reach(self->skipping, i))
+        else if (speaks && p2pi_handshake_met(self->handshake, i) && p2pi_round_skip_can_reach(self->round_skip, i))
             p2pi_members_invite(self->members, i);
-        p2pi_sessions_greet(self->sessions, i);
+        p2pi_handshake_greet(self->handshake, i);
     }
     watch_sends(self);
     watch_mean(self);
-    if (p2pi_edge_news_review(self->news))
+    if (p2pi_link_state_review(self->link_state))
         p2pi_changes_graph(self);
     if (p2pi_members_paused(self->members))
         p2pi_changes_alone(self);
@@ -193,7 +194,7 @@ tick_in_rounds(p2pi_machine *self)
 
 /* The limits of stalls.h differ by fractions of a timeout, and need more ticks. */
 static double
-tick_seconds(const p2pi_facts *node)
+tick_seconds(const p2pi_node_state *node)
 {
     const double timeout = node->values->round_timeout;
 
@@ -209,13 +210,13 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     if (now < self->clock.due || self->node.phase == P2PI_ENDED)
         return;
     if (now - self->clock.due > 1)
-        p2pi_conduct_slept(self->conduct, now - self->clock.due);
+        p2pi_quarantine_slept(self->quarantine, now - self->clock.due);
     self->clock.due = now + tick_seconds(&self->node);
-    p2pi_timeouts_tick(self->timeouts);
+    p2pi_failure_detector_tick(self->failure_detector);
     p2pi_changes_release(self);
     if (self->node.phase < P2PI_RUNNING)
         tick_before_rounds(self);
-    else if (self->meetings != NULL)
+    else if (self->pairwise != NULL)
         p2pi_pairing_tick(self);
     else
         tick_in_rounds(self);
@@ -225,5 +226,5 @@ p2pi_machine_tick(p2pi_machine *self, double now)
 double
 p2pi_machine_due(const p2pi_machine *self)
 {
-    return self->meetings != NULL ? fmin(self->clock.due, p2pi_meetings_due(self->meetings)) : self->clock.due;
+    return self->pairwise != NULL ? fmin(self->clock.due, p2pi_pairwise_due(self->pairwise)) : self->clock.due;
 }

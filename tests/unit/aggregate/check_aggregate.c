@@ -83,7 +83,7 @@ END_TEST
 static const struct {
     const char *spec;
     p2p_status status;
-    const char *sentence;
+    const char *message;
 } wrong[] = {
     { "meen", P2P_EPARSE, "aggregator \"meen\": unknown; did you mean mean?" },
     { "", P2P_EPARSE, "aggregator \"\": unknown" },
@@ -108,7 +108,7 @@ START_TEST(wrong_specs_are_refused_with_what_is_allowed)
 {
     p2p_aggregator *rule = (p2p_aggregator *)&rule;
 
-    ck_fails(p2p_aggregator_new(&rule, wrong[_i].spec, 3, 2, P2P_F64), wrong[_i].status, wrong[_i].sentence);
+    ck_fails(p2p_aggregator_new(&rule, wrong[_i].spec, 3, 2, P2P_F64), wrong[_i].status, wrong[_i].message);
     ck_assert_ptr_null(rule);
 }
 END_TEST

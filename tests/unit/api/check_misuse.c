@@ -1,4 +1,4 @@
-/* Each mistake of a program returns a status with a sentence. */
+/* Each mistake of a program returns a status with a message. */
 #include "programs.h"
 
 #define ck_null(call) ck_fails(call, P2P_EINVAL, "NULL")
@@ -194,7 +194,7 @@ no_problem(void *status, size_t rank, p2p_problem **out)
     return *(p2p_status *)status;
 }
 
-START_TEST(a_missing_problem_gets_a_sentence)
+START_TEST(a_missing_problem_gets_a_message)
 {
     p2p_status st = P2P_OK;
 
@@ -233,7 +233,7 @@ misuse_suite(void)
     tcase_add_test(tc, a_config_may_be_shorter_or_longer);
     tcase_add_test(tc, results_are_cut_to_the_size_of_the_program);
     tcase_add_test(tc, simulated_links_are_checked_up_to_their_size);
-    tcase_add_loop_test(tc, a_missing_problem_gets_a_sentence, 0, 2);
+    tcase_add_loop_test(tc, a_missing_problem_gets_a_message, 0, 2);
     tcase_add_loop_test(tc, a_size_that_overflows_is_refused, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;

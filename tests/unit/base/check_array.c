@@ -103,7 +103,7 @@ START_TEST(malformed_headers_are_named)
 {
     static const struct {
         int version;
-        const char *dictionary, *sentence;
+        const char *dictionary, *message;
     } bad[] = {
         { 4, "{}", "x.npy: .npy version 4.0: expected 1.0, 2.0 or 3.0" },
         { 1, "", "x.npy: .npy header: \"\": expected a dictionary" },
@@ -128,7 +128,7 @@ START_TEST(malformed_headers_are_named)
     p2p_array got;
 
     write_npy(bad[_i].version, bad[_i].dictionary, 6);
-    ck_fails(p2p_array_read(&got, "x.npy"), P2P_EPARSE, bad[_i].sentence);
+    ck_fails(p2p_array_read(&got, "x.npy"), P2P_EPARSE, bad[_i].message);
     ck_assert_ptr_null(got.data);
 }
 END_TEST

@@ -1,4 +1,4 @@
-/* The sentence of a failure is a line that a terminal can show, whatever was quoted. */
+/* The message of a failure is a line that a terminal can show, whatever was quoted. */
 #include "base/fail.h"
 #include "runner.h"
 
@@ -13,7 +13,7 @@ START_TEST(controls_are_not_quoted)
 }
 END_TEST
 
-START_TEST(a_long_sentence_is_cut)
+START_TEST(a_long_message_is_cut)
 {
     char text[4000];
 
@@ -28,10 +28,10 @@ Suite *
 fail_suite(void)
 {
     Suite *suite = suite_create("fail");
-    TCase *tc = tcase_create("sentence");
+    TCase *tc = tcase_create("message");
 
     tcase_add_test(tc, controls_are_not_quoted);
-    tcase_add_test(tc, a_long_sentence_is_cut);
+    tcase_add_test(tc, a_long_message_is_cut);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -1,5 +1,5 @@
 /* The largest eigenvalue: from above, and close. */
-#include "base/lanczos.h"
+#include "base/numeric/lanczos.h"
 #include "runner.h"
 
 #include <math.h>

@@ -87,7 +87,7 @@ END_TEST
 START_TEST(errors_say_what_is_allowed)
 {
     static const struct {
-        const char *options, *sentence;
+        const char *options, *message;
         p2p_status status;
     } bad[] = {
         { "kk=1", "unknown option \"kk\"; allowed: k, step, lambda, bits, flag, mode, rate, inner", P2P_EPARSE },
@@ -118,7 +118,7 @@ START_TEST(errors_say_what_is_allowed)
     };
     sample s;
 
-    ck_fails(parse(bad[_i].options, &s), bad[_i].status, bad[_i].sentence);
+    ck_fails(parse(bad[_i].options, &s), bad[_i].status, bad[_i].message);
 }
 END_TEST
 

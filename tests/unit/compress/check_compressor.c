@@ -1,4 +1,4 @@
-/* The public door: constants, bits as papers count, memory, the zero rule, arguments that do not fit. */
+/* The public functions: constants, bits as papers count, memory, the zero rule, arguments that do not fit. */
 #include "runner.h"
 
 #include <math.h>
@@ -420,7 +420,7 @@ Suite *
 compressor_suite(void)
 {
     Suite *suite = suite_create("compressor");
-    TCase *tc = tcase_create("door");
+    TCase *tc = tcase_create("call_checks");
 
     tcase_add_loop_test(tc, constants, 0, 24);
     tcase_add_loop_test(tc, common_errors_are_inherited, 0, sizeof correlations / sizeof *correlations);

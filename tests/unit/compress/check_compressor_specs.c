@@ -1,4 +1,4 @@
-/* Spec texts: canonical forms, other names, and sentences that say what is allowed. */
+/* Spec texts: canonical forms, other names, and messages that say what is allowed. */
 #include "runner.h"
 
 #include "base/option_value.h"
@@ -83,7 +83,7 @@ END_TEST
 START_TEST(errors_say_what_is_allowed)
 {
     static const struct {
-        const char *spec, *sentence;
+        const char *spec, *message;
         p2p_status status;
     } bad[] = {
         { "", "compressor \"\": unknown; \"p2popt list compressor\" prints the names", P2P_EPARSE },
@@ -128,7 +128,7 @@ START_TEST(errors_say_what_is_allowed)
     };
     p2p_compressor *c = NULL;
 
-    ck_fails(p2p_compressor_new(&c, bad[_i].spec, &shape), bad[_i].status, bad[_i].sentence);
+    ck_fails(p2p_compressor_new(&c, bad[_i].spec, &shape), bad[_i].status, bad[_i].message);
     ck_assert_ptr_null(c);
 }
 END_TEST

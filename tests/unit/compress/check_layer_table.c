@@ -1,7 +1,7 @@
 /* Layers of a vector: fused to blocks, and their parts of a count. */
 #include "runner.h"
 
-#include "compress/around/layer_table.h"
+#include "compress/wrappers/layer_table.h"
 
 #include <p2popt/compressor.h>
 #include <stdio.h>

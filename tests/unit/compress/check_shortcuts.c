@@ -1,7 +1,7 @@
 /* Each shortcut of the pipeline gives the results of the general code. */
 #include "runner.h"
 
-#include "base/flush.h"
+#include "base/numeric/flush.h"
 #include "compress/collective.h"
 #include "compress/kernels/reals.h"
 #include "compress/measured_error.h"

@@ -63,7 +63,7 @@ END_TEST
 START_TEST(malformed_libsvm_is_named)
 {
     static const struct {
-        const char *text, *sentence;
+        const char *text, *message;
     } bad[] = {
         { "1 1:1\nx 1:1\n", "x.svm:2: \"x\": expected a label, a finite number, at the start of the line" },
         { "1:2 3:4\n", "x.svm:1: \"1:2\": expected a label" },
@@ -95,7 +95,7 @@ START_TEST(malformed_libsvm_is_named)
     p2p_data *data;
 
     write_text("x.svm", bad[_i].text);
-    ck_fails(p2p_data_read(&data, "x.svm", NULL), P2P_EPARSE, bad[_i].sentence);
+    ck_fails(p2p_data_read(&data, "x.svm", NULL), P2P_EPARSE, bad[_i].message);
     ck_assert_ptr_null(data);
 }
 END_TEST
@@ -220,7 +220,7 @@ END_TEST
 START_TEST(columns_that_are_not_there)
 {
     static const struct {
-        const char *name, *sentence;
+        const char *name, *message;
     } bad[] = {
         { "csv:label=d:x.csv",
           "x.csv: label=d: no such column: expected first, last, 1 to 3, or a name of the first line" },
@@ -234,7 +234,7 @@ START_TEST(columns_that_are_not_there)
 
     write_text("x.csv", "a,b,c\n1,2,3\n");
     write_text("y.csv", "1,2,3\n");
-    ck_fails(p2p_data_read(&data, bad[_i].name, NULL), P2P_EINVAL, bad[_i].sentence);
+    ck_fails(p2p_data_read(&data, bad[_i].name, NULL), P2P_EINVAL, bad[_i].message);
 }
 END_TEST
 
@@ -301,7 +301,7 @@ END_TEST
 START_TEST(malformed_csv_is_named)
 {
     static const struct {
-        const char *name, *text, *sentence;
+        const char *name, *text, *message;
     } bad[] = {
         { "x.csv", "1,2,3\n1,x,3\n", "x.csv:2: row 2, column 2: \"x\": expected a finite number" },
         { "x.csv", "1,2,3\n1,,3\n",
@@ -322,12 +322,12 @@ START_TEST(malformed_csv_is_named)
     p2p_data *data;
 
     write_text("x.csv", bad[_i].text);
-    if (bad[_i].sentence == NULL) {
+    if (bad[_i].message == NULL) {
         data = read_data(bad[_i].name);
         ck_assert_uint_eq(p2p_data_features(data), 1);
         p2p_data_destroy(&data);
     } else
-        ck_fails(p2p_data_read(&data, bad[_i].name, NULL), P2P_EPARSE, bad[_i].sentence);
+        ck_fails(p2p_data_read(&data, bad[_i].name, NULL), P2P_EPARSE, bad[_i].message);
 }
 END_TEST
 
@@ -387,7 +387,7 @@ END_TEST
 START_TEST(names_that_lead_nowhere)
 {
     static const struct {
-        const char *name, *sentence;
+        const char *name, *message;
         p2p_status status;
     } bad[] = {
         { "", "data: no file is named", P2P_EINVAL },
@@ -416,7 +416,7 @@ START_TEST(names_that_lead_nowhere)
     p2p_data *data;
 
     write_text("data.txt", "1 1:1\n");
-    ck_fails(p2p_data_read(&data, bad[_i].name, NULL), bad[_i].status, bad[_i].sentence);
+    ck_fails(p2p_data_read(&data, bad[_i].name, NULL), bad[_i].status, bad[_i].message);
     ck_assert_ptr_null(data);
 }
 END_TEST

@@ -1,6 +1,6 @@
 /* Sharding: every row goes to one node, by the rule, and a file read in shards equals one split in memory. */
 #include "data/dataset.h"
-#include "data/deal.h"
+#include "data/partition.h"
 #include "runner.h"
 
 #include <math.h>
@@ -77,41 +77,41 @@ START_TEST(every_row_goes_to_one_node)
 END_TEST
 
 /* Labels 0, 1, 2, 0, 1, 2, ...: what each rule makes of them. */
-static p2pi_deal
-deal(const char *rule, size_t nodes, size_t rows)
+static p2pi_partition
+partition(const char *rule, size_t nodes, size_t rows)
 {
     double labels[ROWS];
     p2pi_classes classes;
-    p2pi_deal out;
+    p2pi_partition out;
 
     for (size_t j = 0; j < rows; j++)
         labels[j] = (double)(j % 3);
     classes = p2pi_classes_of(labels, rows);
-    ck_ok(p2pi_deal_make(&out, rule, nodes, &(p2pi_deck){ rows, labels, .classes = &classes }));
+    ck_ok(p2pi_partition_make(&out, rule, nodes, &(p2pi_deck){ rows, labels, .classes = &classes }));
     return out;
 }
 
 START_TEST(equal_pieces_follow_the_formula)
 {
-    p2pi_deal d = deal("contiguous", NODES, ROWS);
+    p2pi_partition d = partition("contiguous", NODES, ROWS);
 
     for (size_t i = 0; i <= NODES; i++)
         ck_assert_uint_eq(d.cut[i], i * ROWS / NODES);
     for (size_t j = 0; j < ROWS; j++)
         ck_assert_uint_eq(d.order[j], j);
-    p2pi_deal_clear(&d);
+    p2pi_partition_clear(&d);
 }
 END_TEST
 
 START_TEST(shuffling_is_the_documented_permutation)
 {
-    p2pi_deal d = deal("shuffled:seed=9", NODES, ROWS);
+    p2pi_partition d = partition("shuffled:seed=9", NODES, ROWS);
     p2p_random r = p2p_random_open(9, 0, 0, P2P_STREAM_DATA);
     size_t expected[ROWS];
 
     p2p_random_permutation(&r, ROWS, expected);
     ck_assert_mem_eq(d.order, expected, sizeof expected);
-    p2pi_deal_clear(&d);
+    p2pi_partition_clear(&d);
 }
 END_TEST
 
@@ -120,7 +120,7 @@ START_TEST(rows_are_held_out)
 {
     static const char *const rules[] = { "contiguous:validation=5,seed=9", "shuffled:validation=5,seed=9",
                                          "by-label:validation=5,seed=9", "dirichlet:validation=5,seed=9" };
-    p2pi_deal d = deal(rules[_i], NODES, ROWS);
+    p2pi_partition d = partition(rules[_i], NODES, ROWS);
     p2p_random r = p2p_random_open(9, 0, 0, P2P_STREAM_DATA);
     size_t expected[ROWS];
     int seen[ROWS] = { 0 };
@@ -133,14 +133,15 @@ START_TEST(rows_are_held_out)
         ck_assert_int_eq(seen[d.order[j]]++, 0);
     for (size_t j = 1; j < ROWS - 5 && _i == 0; j++)
         ck_assert_uint_lt(d.order[j - 1], d.order[j]);
-    p2pi_deal_clear(&d);
+    p2pi_partition_clear(&d);
 }
 END_TEST
 
 START_TEST(the_rule_all_gives_each_node_the_training_rows)
 {
     enum { KEPT = ROWS - 5 };
-    p2pi_deal d = deal("all:validation=5", NODES, ROWS), one = deal("contiguous:validation=5", 1, ROWS);
+    p2pi_partition d = partition("all:validation=5", NODES, ROWS),
+                   one = partition("contiguous:validation=5", 1, ROWS);
 
     for (size_t i = 0; i <= NODES; i++) {
         const size_t rows = i < NODES ? KEPT : 5;
@@ -148,18 +149,18 @@ START_TEST(the_rule_all_gives_each_node_the_training_rows)
         ck_assert_uint_eq(d.cut[i + 1] - d.cut[i], rows);
         ck_assert_mem_eq(d.order + d.cut[i], one.order + (i < NODES ? 0 : KEPT), rows * sizeof *d.order);
     }
-    p2pi_deal_clear(&d);
-    p2pi_deal_clear(&one);
+    p2pi_partition_clear(&d);
+    p2pi_partition_clear(&one);
 }
 END_TEST
 
 START_TEST(by_label_is_stable)
 {
-    p2pi_deal d = deal("by-label", 3, 9);
+    p2pi_partition d = partition("by-label", 3, 9);
     const size_t expected[9] = { 0, 3, 6, 1, 4, 7, 2, 5, 8 };
 
     ck_assert_mem_eq(d.order, expected, sizeof expected);
-    p2pi_deal_clear(&d);
+    p2pi_partition_clear(&d);
 }
 END_TEST
 
@@ -174,13 +175,13 @@ START_TEST(dirichlet_shares_have_their_spread)
 
     for (int seed = 0; seed < 200; seed++) {
         char rule[64];
-        p2pi_deal d;
+        p2pi_partition d;
 
         snprintf(rule, sizeof rule, "dirichlet:alpha=%g,seed=%d", alpha, seed);
-        ck_ok(p2pi_deal_make(&d, rule, NODES, &(p2pi_deck){ (size_t)rows, labels, .classes = &classes }));
+        ck_ok(p2pi_partition_make(&d, rule, NODES, &(p2pi_deck){ (size_t)rows, labels, .classes = &classes }));
         for (size_t i = 0; i < NODES; i++)
             mean += pow((double)(d.cut[i + 1] - d.cut[i]) / rows, 2) / 200;
-        p2pi_deal_clear(&d);
+        p2pi_partition_clear(&d);
     }
     free(labels);
     ck_assert_msg(fabs(mean / expected - 1) < 0.08, "alpha %g: %g, expected %g", alpha, mean, expected);
@@ -204,18 +205,18 @@ END_TEST
 
 START_TEST(as_many_nodes_as_rows)
 {
-    p2pi_deal d = deal(rules[_i], ROWS, ROWS);
+    p2pi_partition d = partition(rules[_i], ROWS, ROWS);
 
     for (size_t i = 0; i < ROWS; i++)
         ck_assert_uint_eq(d.cut[i + 1] - d.cut[i], 1);
-    p2pi_deal_clear(&d);
+    p2pi_partition_clear(&d);
 }
 END_TEST
 
 START_TEST(bad_rules_are_named)
 {
     static const struct {
-        const char *rule, *sentence;
+        const char *rule, *message;
         p2p_status status;
     } bad[] = {
         { "random", "shard rule \"random\": unknown; expected one of: contiguous, shuffled, by-label, dirichlet, own",
@@ -227,10 +228,10 @@ START_TEST(bad_rules_are_named)
     const p2p_shard shard = { sizeof(p2p_shard), 2, 0, bad[_i].rule };
     p2p_data *data, *parts[2];
 
-    ck_fails(p2p_data_read(&data, "none.svm", &shard), bad[_i].status, bad[_i].sentence);
+    ck_fails(p2p_data_read(&data, "none.svm", &shard), bad[_i].status, bad[_i].message);
     write_rows(0);
     ck_ok(p2p_data_read(&data, "x.svm", NULL));
-    ck_fails(p2p_data_split(data, bad[_i].rule, 2, parts), bad[_i].status, bad[_i].sentence);
+    ck_fails(p2p_data_split(data, bad[_i].rule, 2, parts), bad[_i].status, bad[_i].message);
     ck_assert(parts[0] == NULL && parts[1] == NULL);
     p2p_data_destroy(&data);
 }
@@ -268,7 +269,7 @@ END_TEST
 START_TEST(own_labels_count_from_zero)
 {
     static const struct {
-        const char *problem, *sentence; /* NULL: it is taken */
+        const char *problem, *message; /* NULL: it is taken */
     } cases[] = {
         { "softmax", "expected 0 to K-1, and classes=K if a node lacks some classes" },
         { "softmax:classes=2", "expected 0 to 1, because classes=2" },
@@ -285,11 +286,10 @@ START_TEST(own_labels_count_from_zero)
 
     write_text("x.svm", "1 1:1\n2 2:4\n1 1:5\n");
     ck_ok(p2p_data_read(&data, "x.svm", &own));
-    if (cases[_i].sentence == NULL)
+    if (cases[_i].message == NULL)
         ck_ok(p2p_problem_new(&problem, cases[_i].problem, data, P2P_F64, 2, 3, 1));
     else
-        ck_fails(p2p_problem_new(&problem, cases[_i].problem, data, P2P_F64, 2, 3, 1), P2P_EINVAL,
-                 cases[_i].sentence);
+        ck_fails(p2p_problem_new(&problem, cases[_i].problem, data, P2P_F64, 2, 3, 1), P2P_EINVAL, cases[_i].message);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
 }
@@ -320,7 +320,7 @@ START_TEST(even_cuts_are_exact_at_extremes)
         size_t cut = 0, remainder = 0;
 
         for (size_t i = 0; i <= n; i++) {
-            ck_assert_uint_eq(p2pi_deal_even_cut(i, n, rows[r]), cut);
+            ck_assert_uint_eq(p2pi_partition_even_cut(i, n, rows[r]), cut);
             cut += rows[r] / n;
             remainder += rows[r] % n;
             if (remainder >= n) {
@@ -336,9 +336,9 @@ START_TEST(the_most_nodes_share_the_most_rows)
 {
     const size_t n = UINT32_MAX, rows = SIZE_MAX - 1;
 
-    ck_assert_uint_eq(p2pi_deal_even_cut(0, n, rows), 0);
-    ck_assert_uint_eq(p2pi_deal_even_cut(n - 1, n, rows), rows - rows / n - (rows % n != 0));
-    ck_assert_uint_eq(p2pi_deal_even_cut(n, n, rows), rows);
+    ck_assert_uint_eq(p2pi_partition_even_cut(0, n, rows), 0);
+    ck_assert_uint_eq(p2pi_partition_even_cut(n - 1, n, rows), rows - rows / n - (rows % n != 0));
+    ck_assert_uint_eq(p2pi_partition_even_cut(n, n, rows), rows);
 }
 END_TEST
 
@@ -359,7 +359,7 @@ Suite *
 shards_suite(void)
 {
     Suite *suite = suite_create("shards");
-    TCase *tc = tcase_create("deal");
+    TCase *tc = tcase_create("partition");
 
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_loop_test(tc, every_row_goes_to_one_node, 0, 12);

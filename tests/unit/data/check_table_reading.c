@@ -114,7 +114,7 @@ START_TEST(options_replace_all_guesses)
 END_TEST
 
 static const struct {
-    const char *options, *text, *sentence;
+    const char *options, *text, *message;
     p2p_status status;
 } refused[] = {
     { "", " v a\n0 1 2\n1  4\n", "x.csv:2: 3 columns: expected 2; between blanks", P2P_EPARSE },
@@ -138,7 +138,7 @@ START_TEST(wrong_tables_are_refused)
     p2p_data *data;
 
     ck_fails(p2p_data_read(&data, write_table(refused[_i].options, refused[_i].text), NULL), refused[_i].status,
-             refused[_i].sentence);
+             refused[_i].message);
 }
 END_TEST
 

@@ -211,7 +211,7 @@ END_TEST
 START_TEST(what_does_not_fit_is_refused)
 {
     static const struct {
-        const char *topology, *problem, *method, *sentence;
+        const char *topology, *problem, *method, *message;
         p2p_status status;
     } rows[] = {
         { "ring", "quadratic-game", "cold",
@@ -233,7 +233,7 @@ START_TEST(what_does_not_fit_is_refused)
     trial t;
 
     trial_open(&t, rows[_i].topology, 4, rows[_i].problem, P2P_F64, 1);
-    ck_fails(trial_start(&t, rows[_i].method, "identity"), rows[_i].status, rows[_i].sentence);
+    ck_fails(trial_start(&t, rows[_i].method, "identity"), rows[_i].status, rows[_i].message);
     trial_close(&t);
 }
 END_TEST

@@ -20,7 +20,7 @@ close_ring(void)
 START_TEST(bad_settings_are_refused)
 {
     static const struct {
-        const char *method, *compressor, *sentence;
+        const char *method, *compressor, *message;
         p2p_status status;
     } rows[] = {
         { "gold", "identity", "method \"gold\": unknown; did you mean cold?", P2P_EPARSE },
@@ -66,7 +66,7 @@ START_TEST(bad_settings_are_refused)
           P2P_EINVAL },
     };
 
-    ck_fails(trial_start(&t, rows[_i].method, rows[_i].compressor), rows[_i].status, rows[_i].sentence);
+    ck_fails(trial_start(&t, rows[_i].method, rows[_i].compressor), rows[_i].status, rows[_i].message);
 }
 END_TEST
 enum { BAD_SETTINGS = 33 };

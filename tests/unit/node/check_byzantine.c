@@ -337,7 +337,7 @@ send_forged(p2pi_machine *m, control_tactic tactic)
         }
     }
     if (tactic == STOP)
-        p2pi_stop_hear(&m->stop, m->node.round + 6);
+        p2pi_termination_hear(&m->termination, m->node.round + 6);
 }
 
 START_TEST(one_control_message_ends_nobody_else)
@@ -487,7 +487,7 @@ END_TEST
 START_TEST(impossible_attacks_are_refused)
 {
     static const struct {
-        const char *method, *byzantine, *sentence;
+        const char *method, *byzantine, *message;
     } cases[] = {
         { "method=pairwise", "zero@1", "does not send vectors to neighbours in common rounds" },
         { "method=allreduce", "zero@1", "does not send vectors to neighbours in common rounds" },
@@ -500,7 +500,7 @@ START_TEST(impossible_attacks_are_refused)
 
     config.byzantine = cases[_i].byzantine;
     st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL);
-    ck_assert_msg(st != P2P_OK && strstr(p2p_last_error(), cases[_i].sentence) != NULL, "%d: %s", (int)st,
+    ck_assert_msg(st != P2P_OK && strstr(p2p_last_error(), cases[_i].message) != NULL, "%d: %s", (int)st,
                   p2p_last_error());
     p2p_swarm_destroy(&s);
 }

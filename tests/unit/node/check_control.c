@@ -401,7 +401,7 @@ static struct {
 static int
 delay_vectors(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
-    const p2pi_facts *node = &machine(from)->node;
+    const p2pi_node_state *node = &machine(from)->node;
     const size_t i = p2pi_neighbour_of(node, to);
     p2pi_header h;
 
@@ -619,7 +619,7 @@ agreed_at(size_t rank)
 {
     while (step_until(rank, 1))
         continue;
-    return p2pi_agreement_results(machine(rank)->agreement)->agreed[0].values;
+    return p2pi_start_values_results(machine(rank)->start_values)->agreed[0].values;
 }
 
 /* The round of the checkpoint is a negative number that all honest nodes share, like -mu. */

@@ -1,12 +1,12 @@
 #include "runner.h"
 
 Suite *swarm_suite(void);
-Suite *squeeze_suite(void);
-Suite *stop_suite(void);
-Suite *edge_news_suite(void);
+Suite *zstd_payload_suite(void);
+Suite *termination_suite(void);
+Suite *link_state_suite(void);
 Suite *byzantine_suite(void);
 Suite *optimality_suite(void);
-Suite *pooling_suite(void);
+Suite *column_statistics_suite(void);
 Suite *control_suite(void);
 Suite *sim_suite(void);
 Suite *resync_suite(void);
@@ -19,16 +19,22 @@ Suite *locale_suite(void);
 Suite *events_suite(void);
 Suite *requests_suite(void);
 Suite *recovery_suite(void);
-Suite *rivals_suite(void);
+Suite *double_sessions_suite(void);
 
 int
 main(void)
 {
     Suite *suites[] = {
-        optimality_suite(),  pooling_suite(),   swarm_suite(),    squeeze_suite(),  stop_suite(),
-        edge_news_suite(),   byzantine_suite(), sim_suite(),      resync_suite(),   checkpoint_suite(),
-        granularity_suite(), churn_suite(),     deadline_suite(), drive_suite(),    locale_suite(),
-        events_suite(),      recovery_suite(),  rivals_suite(),   requests_suite(), control_suite(),
+        optimality_suite(),  column_statistics_suite(),
+        swarm_suite(),       zstd_payload_suite(),
+        termination_suite(), link_state_suite(),
+        byzantine_suite(),   sim_suite(),
+        resync_suite(),      checkpoint_suite(),
+        granularity_suite(), churn_suite(),
+        deadline_suite(),    drive_suite(),
+        locale_suite(),      events_suite(),
+        recovery_suite(),    double_sessions_suite(),
+        requests_suite(),    control_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -1,5 +1,5 @@
 /* Optimality checks between simulated nodes. tests/swarm/bound.sh compares the bounds with the true errors. */
-#include "node/components/check_schedule.h"
+#include "node/agreement/check_schedule.h"
 #include "node/protocol/components.h"
 #include "swarms.h"
 
@@ -90,17 +90,17 @@ START_TEST(invalid_messages_are_refused)
     static const size_t lengths[] = { 0, 119, 120, 121, 120 + 8 * SWARM_DIM, 4000 };
     p2p_swarm *s = swarm_of(3, KEYS("tolerance=1e-11"));
     p2p_node_config config = config_of(s, &out);
-    p2pi_letter letter = { .header.payload = lengths[_i / 2] };
+    p2pi_node_message message = { .header.payload = lengths[_i / 2] };
     p2pi_sim_run *run;
     p2pi_machine *m;
 
     ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
     for (m = p2pi_sim_run_machine(run, 0); m->optimality == NULL;)
         ck_assert(p2pi_sim_run_step(run));
-    letter.packet = m->node.link->vt->packet(m->node.link, P2PI_HEADER_BYTES + letter.header.payload);
-    memset(letter.packet->bytes, _i % 2 ? 0xff : 0, letter.packet->len);
-    ck_assert_int_eq(p2pi_optimality_take(m->optimality, &letter), P2PI_INVALID);
-    p2pi_packet_release(&m->node, &letter.packet);
+    message.packet = m->node.link->vt->packet(m->node.link, P2PI_HEADER_BYTES + message.header.payload);
+    memset(message.packet->bytes, _i % 2 ? 0xff : 0, message.packet->len);
+    ck_assert_int_eq(p2pi_optimality_take(m->optimality, &message), P2PI_INVALID);
+    p2pi_packet_release(&m->node, &message.packet);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }

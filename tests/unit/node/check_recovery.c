@@ -65,7 +65,7 @@ run_rounds(uint32_t count)
     while (machine(1)->node.round < last && step())
         continue;
     ck_said(&out, machine(1)->node.round >= last, "round %u: %s", machine(1)->node.round,
-            p2pi_machine_look(machine(1)).sentence);
+            p2pi_machine_look(machine(1)).message);
 }
 
 /* ---- methods */
@@ -211,7 +211,7 @@ START_TEST(an_edge_that_works_corrects_its_link_state)
 {
     start(KEYS("topology=path"));
     run_rounds(10);
-    p2pi_edge_news_spread(machine(4)->news, 0, 0);
+    p2pi_link_state_spread(machine(4)->link_state, 0, 0);
     run_rounds(20);
     ck_log(&out, "node 0: all 5 nodes are in reach again");
 }
@@ -220,7 +220,7 @@ END_TEST
 /* Node 4 has restarted. Node 0 offers it an early round, and the others wait for it in a much later one. */
 START_TEST(one_slow_neighbour_holds_no_node_in_old_rounds)
 {
-    p2pi_letter offer = { .header.kind = P2PI_OFFER };
+    p2pi_node_message offer = { .header.kind = P2PI_OFFER };
 
     start(KEYS("topology=complete", "method=robust-gossip", "compressor=identity", "aggregator=trimmed-mean:f=1"));
     run_rounds(10);

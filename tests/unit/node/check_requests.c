@@ -219,7 +219,7 @@ START_TEST(a_false_model_is_not_taken)
     p2pi_outbox_control(node(2)->outbox, p2pi_neighbour_of(&node(2)->node, 3), P2PI_MODEL, 0, model, sizeof model);
     until(3, 700);
     ck_assert_double_eq_tol(first[3], 100, 1);
-    ck_assert_uint_eq(p2pi_conduct_intake(node(3)->conduct, P2PI_NOBODY).invalid, _i);
+    ck_assert_uint_eq(p2pi_quarantine_intake(node(3)->quarantine, P2PI_NOBODY).invalid, _i);
 }
 END_TEST
 
@@ -281,7 +281,7 @@ START_TEST(requests_in_every_round_are_no_offence)
     }
     until(0, 3020);
     for (size_t i = 0; i < N; i++) {
-        ck_assert_uint_eq(p2pi_conduct_intake(node(i)->conduct, P2PI_NOBODY).invalid, 0);
+        ck_assert_uint_eq(p2pi_quarantine_intake(node(i)->quarantine, P2PI_NOBODY).invalid, 0);
         ck_assert(has_step(i, has_step(0, "step=0.01") ? "step=0.01" : "step=0.02"));
     }
 }
@@ -304,7 +304,7 @@ START_TEST(invalid_requests_are_refused)
     p2pi_outbox_control(node(0)->outbox, 0, P2PI_SET, 5, negative, sizeof negative);
     p2pi_outbox_control(node(0)->outbox, 0, P2PI_MEAN, 5, no_node, sizeof no_node);
     until(0, 20);
-    ck_assert_uint_eq(p2pi_conduct_intake(node(1)->conduct, P2PI_NOBODY).invalid, 2);
+    ck_assert_uint_eq(p2pi_quarantine_intake(node(1)->quarantine, P2PI_NOBODY).invalid, 2);
 }
 END_TEST
 

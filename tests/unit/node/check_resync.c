@@ -25,17 +25,17 @@ typedef enum {
 } fate;
 
 typedef struct {
-    unsigned at; /* number of the letter, from the first healthy round on */
+    unsigned at; /* number of the message, from the first healthy round on */
     fate fate;
 } fault;
 
 enum {
     HEALTHY = 3,  /* rounds before the first fault */
-    PERIOD = 13,  /* letters of two rounds, and one more */
+    PERIOD = 13,  /* messages of two rounds, and one more */
     CALM = 6,     /* rounds at the end, without a fault */
     PATIENCE = 60 /* seconds */
 };
-static const double TRAVEL = 0.001, TIMEOUT = 0.2; /* seconds from one letter to the next, and until one is missed */
+static const double TRAVEL = 0.001, TIMEOUT = 0.2; /* seconds from one message to the next, and until one is missed */
 
 static const struct {
     const char *method, *compressor;
@@ -124,14 +124,14 @@ least_round(void)
     return least;
 }
 
-/* ---- what becomes of a letter */
+/* ---- what becomes of a message */
 
-/* The next letter arrives, or the next time comes at which a node has something to do. */
+/* The next message arrives, or the next time comes at which a node has something to do. */
 static void
 go_on(double until)
 {
     if (office.count > 0) {
-        letter l = office_take(&office, 0);
+        message l = office_take(&office, 0);
 
         office_wait(&office, office.now + TRAVEL);
         office_deliver(&office, &l);
@@ -151,11 +151,11 @@ restart(uint32_t rank, double after)
 }
 
 static void
-overtake(letter *l)
+overtake(message *l)
 {
     for (size_t i = 0; i < office.count; i++)
-        if (office.letters[i].from == l->from && office.letters[i].to == l->to) {
-            letter next = office_take(&office, i);
+        if (office.messages[i].from == l->from && office.messages[i].to == l->to) {
+            message next = office_take(&office, i);
 
             office_deliver(&office, &next);
             office_deliver(&office, l);
@@ -166,9 +166,9 @@ overtake(letter *l)
 }
 
 static void
-meet(fate what, letter *l)
+meet(fate what, message *l)
 {
-    letter again;
+    message again;
 
     switch (what) {
     case LOST:
@@ -198,7 +198,7 @@ meet(fate what, letter *l)
 static const char *
 play(const fault *faults, size_t count)
 {
-    unsigned letters = 0;
+    unsigned messages = 0;
     uint32_t calm = 0;
     size_t met = 0;
     int edges;
@@ -212,8 +212,8 @@ play(const fault *faults, size_t count)
         if (office.count == 0)
             office_wait(&office, office_due(&office));
         else {
-            letter l = office_take(&office, 0);
-            const int strikes = met < count && least_round() >= HEALTHY && letters++ == faults[met].at;
+            message l = office_take(&office, 0);
+            const int strikes = met < count && least_round() >= HEALTHY && messages++ == faults[met].at;
 
             office_wait(&office, office.now + TRAVEL);
             meet(strikes ? faults[met++].fate : FATES, &l);
@@ -279,7 +279,7 @@ START_TEST(the_first_rounds_have_short_deadlines)
         go_on(INFINITY);
         for (uint32_t i = 0; i < OFFICE_NODES; i++)
             for (size_t j = 0; j < OFFICE_NODES - 1 && least_round() > 0; j++)
-                ck_assert_double_eq(p2pi_timeouts_seconds(office.machine[i]->timeouts, j), TIMEOUT);
+                ck_assert_double_eq(p2pi_failure_detector_seconds(office.machine[i]->failure_detector, j), TIMEOUT);
     }
     office_close(&office);
     p2p_swarm_destroy(&swarm);

@@ -160,7 +160,7 @@ START_TEST(another_protocol_is_refused_by_name)
 
     ck_ok(p2pi_sim_run_new(&run, &config, &ideal, quadratic_of, NULL));
     m = p2pi_sim_run_machine(run, 0);
-    ck_ok(p2pi_machine_watch(m));
+    ck_ok(p2pi_machine_health_record(m));
     for (int i = 0; i < P2PI_STRIKES; i++) {
         const p2pi_header hello = { .kind = P2PI_HELLO, .sender = m->node.near.peers[1], .session = 1 };
         p2pi_packet *packet = m->node.link->vt->packet(m->node.link, P2PI_HEADER_BYTES);
@@ -829,7 +829,7 @@ END_TEST
 START_TEST(what_cannot_run_is_said)
 {
     static const struct {
-        const char *transport, *sentence;
+        const char *transport, *message;
         p2p_status status;
     } bad[] = {
         { "tcp", "is between processes; within one, use sim or inproc", P2P_ENOTSUP },
@@ -841,7 +841,7 @@ START_TEST(what_cannot_run_is_said)
     p2p_swarm *s = swarm_of(4, NULL);
     p2p_node_config config = config_of(s, &out);
 
-    ck_fails(p2p_swarm_run(&config, bad[_i].transport, NULL, quadratic_of, NULL), bad[_i].status, bad[_i].sentence);
+    ck_fails(p2p_swarm_run(&config, bad[_i].transport, NULL, quadratic_of, NULL), bad[_i].status, bad[_i].message);
     p2p_swarm_destroy(&s);
 }
 END_TEST

@@ -127,7 +127,7 @@ END_TEST
 START_TEST(bad_values_say_what_is_allowed)
 {
     static const struct {
-        const char *key, *value, *sentence;
+        const char *key, *value, *message;
         p2p_status status;
     } bad[] = {
         { "methd", "cold", "key \"methd\": unknown; did you mean method?", P2P_EPARSE },
@@ -148,7 +148,7 @@ START_TEST(bad_values_say_what_is_allowed)
     p2p_swarm *s;
 
     ck_ok(p2p_swarm_new(&s));
-    ck_fails(p2p_swarm_set(s, bad[_i].key, bad[_i].value), bad[_i].status, bad[_i].sentence);
+    ck_fails(p2p_swarm_set(s, bad[_i].key, bad[_i].value), bad[_i].status, bad[_i].message);
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -243,7 +243,7 @@ END_TEST
 START_TEST(bad_files_name_the_line)
 {
     static const struct {
-        const char *text, *sentence;
+        const char *text, *message;
         p2p_status status;
     } bad[] = {
         { "", ":1: expected keys", P2P_EPARSE },
@@ -276,7 +276,7 @@ START_TEST(bad_files_name_the_line)
     p2p_swarm *s;
 
     put(bad[_i].text);
-    ck_fails(p2p_swarm_read(&s, path), bad[_i].status, bad[_i].sentence);
+    ck_fails(p2p_swarm_read(&s, path), bad[_i].status, bad[_i].message);
     ck_assert_ptr_null(s);
     ck_assert_msg(strncmp(p2p_last_error(), path, strlen(path)) == 0, "\"%s\" does not begin with the file",
                   p2p_last_error());

@@ -9,18 +9,18 @@ check_node_SOURCES = \
 	%D%/check_drive.c \
 	%D%/check_events.c \
 	%D%/check_granularity.c \
-	%D%/check_edge_news.c \
+	%D%/check_link_state.c \
 	%D%/check_locale.c \
 	%D%/check_node.c \
 	%D%/check_optimality.c \
-	%D%/check_pooling.c \
+	%D%/check_column_statistics.c \
 	%D%/check_recovery.c \
 	%D%/check_requests.c \
 	%D%/check_resync.c \
-	%D%/check_rivals.c \
+	%D%/check_double_sessions.c \
 	%D%/check_sim.c \
-	%D%/check_squeeze.c \
-	%D%/check_stop.c \
+	%D%/check_zstd_payload.c \
+	%D%/check_termination.c \
 	%D%/check_swarm.c \
 	%D%/post_office.c \
 	%D%/post_office.h \

@@ -29,14 +29,14 @@ release_packet(p2pi_link *link, p2pi_packet *packet)
 static uint32_t
 neighbour_of(const post_office *self, uint32_t rank, size_t i)
 {
-    return p2p_topology_at(self->swarm->plan->topology, rank).peers[i];
+    return p2p_topology_at(self->swarm->layout->topology, rank).peers[i];
 }
 
 static int
 send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
 {
     const office_link *from = (const office_link *)link;
-    const letter l = { from->rank, neighbour_of(from->office, from->rank, neighbour), packet };
+    const message l = { from->rank, neighbour_of(from->office, from->rank, neighbour), packet };
 
     office_put(from->office, office_copy(&l));
     return 1;
@@ -65,22 +65,22 @@ no_cut(p2pi_link *link)
 
 static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet, answer_packet, no_origin, no_cut };
 
-/* ---- letters */
+/* ---- messages */
 
-letter
+message
 office_take(post_office *self, size_t i)
 {
-    letter l = self->letters[i];
+    message l = self->messages[i];
 
     self->count--;
-    memmove(self->letters + i, self->letters + i + 1, (self->count - i) * sizeof l);
+    memmove(self->messages + i, self->messages + i + 1, (self->count - i) * sizeof l);
     return l;
 }
 
-letter
-office_copy(const letter *l)
+message
+office_copy(const message *l)
 {
-    letter copy = { l->from, l->to, make_packet(NULL, l->packet->len) };
+    message copy = { l->from, l->to, make_packet(NULL, l->packet->len) };
 
     if (copy.packet != NULL)
         memcpy(copy.packet->bytes, l->packet->bytes, l->packet->len);
@@ -88,19 +88,19 @@ office_copy(const letter *l)
 }
 
 void
-office_tear(letter *l)
+office_tear(message *l)
 {
     free(l->packet);
     l->packet = NULL;
 }
 
 void
-office_put(post_office *self, letter l)
+office_put(post_office *self, message l)
 {
-    if (self->count == OFFICE_LETTERS)
+    if (self->count == OFFICE_MESSAGES)
         office_tear(&l);
     else
-        self->letters[self->count++] = l;
+        self->messages[self->count++] = l;
 }
 
 /* ---- nodes */
@@ -118,7 +118,7 @@ settle(post_office *self, uint32_t rank)
 }
 
 void
-office_deliver(post_office *self, letter *l)
+office_deliver(post_office *self, message *l)
 {
     if (self->machine[l->to] != NULL) {
         p2pi_link_client client = p2pi_machine_client(self->machine[l->to]);
@@ -153,7 +153,7 @@ static void
 tell_neighbours(post_office *self, uint32_t rank, p2pi_link_event event)
 {
     for (uint32_t i = 0; i < OFFICE_NODES; i++) {
-        p2p_neighbourhood near = p2p_topology_at(self->swarm->plan->topology, i);
+        p2p_neighbourhood near = p2p_topology_at(self->swarm->layout->topology, i);
 
         for (size_t k = 0; self->machine[i] != NULL && k < near.degree; k++)
             if (near.peers[k] == rank) {
@@ -196,7 +196,7 @@ office_kill(post_office *self, uint32_t rank)
 p2p_status
 office_open(post_office *self, p2p_swarm *swarm)
 {
-    p2p_status st = p2pi_swarm_plan(swarm);
+    p2p_status st = p2pi_swarm_layout(swarm);
 
     memset(self, 0, sizeof *self);
     self->swarm = swarm;
@@ -207,7 +207,7 @@ void
 office_close(post_office *self)
 {
     while (self->count > 0)
-        office_tear(&self->letters[--self->count]);
+        office_tear(&self->messages[--self->count]);
     for (uint32_t i = 0; i < OFFICE_NODES; i++)
         p2pi_machine_destroy(&self->machine[i]);
     p2pi_pool_destroy(&self->pool);

@@ -7,12 +7,12 @@
 
 #include "node/machine.h"
 
-enum { OFFICE_NODES = 3, OFFICE_LETTERS = 1024 };
+enum { OFFICE_NODES = 3, OFFICE_MESSAGES = 1024 };
 
 typedef struct {
     uint32_t from, to;
     p2pi_packet *packet;
-} letter;
+} message;
 
 typedef struct {
     p2pi_link base;
@@ -30,7 +30,7 @@ typedef struct post_office {
     p2pi_machine *machine[OFFICE_NODES]; /* NULL: it does not run */
     uint32_t session[OFFICE_NODES];
     office_link link[OFFICE_NODES];
-    letter letters[OFFICE_LETTERS]; /* in the order of sending */
+    message messages[OFFICE_MESSAGES]; /* in the order of sending */
     size_t count;
     double now;
 } post_office;
@@ -44,18 +44,18 @@ p2p_status office_start(post_office *self, uint32_t rank);
 /** End it without a word. What is on its way from it still arrives. */
 void office_kill(post_office *self, uint32_t rank);
 
-/** Take a letter out of the order; the caller delivers it, puts it back or tears it up. */
-letter office_take(post_office *self, size_t i);
-letter office_copy(const letter *l);
+/** Take a message out of the order; the caller delivers it, puts it back or tears it up. */
+message office_take(post_office *self, size_t i);
+message office_copy(const message *l);
 /** At the end of the order. */
-void office_put(post_office *self, letter l);
-void office_tear(letter *l);
+void office_put(post_office *self, message l);
+void office_tear(message *l);
 /** Hand it over, and let the receiver do what it then can. */
-void office_deliver(post_office *self, letter *l);
+void office_deliver(post_office *self, message *l);
 
 /** Let a time come, and every node do what is due. */
 void office_wait(post_office *self, double until);
-/** When the next node has something to do without a letter. */
+/** When the next node has something to do without a message. */
 double office_due(const post_office *self);
 
 #endif

@@ -1,4 +1,4 @@
-/* The door of problems: what it refuses, the user's problem, minibatches, extreme points, closed solutions. */
+/* Calls of problems: their checks, the user's problem, minibatches, extreme points, closed solutions. */
 #include "runner.h"
 
 #include <math.h>
@@ -33,7 +33,7 @@ open_problem(const char *spec, const p2p_data *data)
 START_TEST(bad_specs_are_named)
 {
     static const struct {
-        const char *spec, *sentence;
+        const char *spec, *message;
         p2p_status status;
     } bad[] = {
         { "lasso2", "problem \"lasso2\": unknown; did you mean lasso?", P2P_EPARSE },
@@ -59,7 +59,7 @@ START_TEST(bad_specs_are_named)
     p2p_data *data = make_data(signs);
     p2p_problem *problem;
 
-    ck_fails(p2p_problem_new(&problem, bad[_i].spec, data, P2P_F64, 0, 1, 1), bad[_i].status, bad[_i].sentence);
+    ck_fails(p2p_problem_new(&problem, bad[_i].spec, data, P2P_F64, 0, 1, 1), bad[_i].status, bad[_i].message);
     ck_assert_ptr_null(problem);
     p2p_data_destroy(&data);
 }
@@ -83,7 +83,7 @@ START_TEST(cells_lie_in_the_matrix)
 {
     static const struct {
         double cell[2];
-        const char *sentence;
+        const char *message;
     } bad[] = { { { 2, 0 }, "problem \"matfac\": cell 1: row 2: expected 0 to 1" },
                 { { -1, 0 }, "cell 1: row -1: expected 0 to 1" },
                 { { 0, 3 }, "cell 1: column 3: expected 0 to 2" },
@@ -93,7 +93,7 @@ START_TEST(cells_lie_in_the_matrix)
     p2p_problem *problem;
 
     ck_ok(p2p_data_from_dense(&data, 2, 2, a, labels));
-    ck_fails(p2p_problem_new(&problem, "matfac:rows=2,cols=3", data, P2P_F64, 0, 1, 1), P2P_EINVAL, bad[_i].sentence);
+    ck_fails(p2p_problem_new(&problem, "matfac:rows=2,cols=3", data, P2P_F64, 0, 1, 1), P2P_EINVAL, bad[_i].message);
     p2p_data_destroy(&data);
 }
 END_TEST
@@ -103,7 +103,7 @@ START_TEST(labels_are_mapped)
 {
     static const struct {
         double low, high;
-        const char *spec, *sentence;
+        const char *spec, *message;
     } cases[] = {
         { -1, 1, "logistic", NULL },
         { 0, 1, "logistic", NULL },
@@ -128,8 +128,8 @@ START_TEST(labels_are_mapped)
     for (int j = 0; j < ROWS; j++)
         labels[j] = signs[j] > 0 ? cases[_i].high : cases[_i].low;
     data = make_data(labels);
-    if (cases[_i].sentence != NULL)
-        ck_fails(p2p_problem_new(&problem, cases[_i].spec, data, P2P_F64, 0, 1, 1), P2P_EINVAL, cases[_i].sentence);
+    if (cases[_i].message != NULL)
+        ck_fails(p2p_problem_new(&problem, cases[_i].spec, data, P2P_F64, 0, 1, 1), P2P_EINVAL, cases[_i].message);
     else {
         size_t d;
 
@@ -695,7 +695,7 @@ fail_silently(void *user, p2p_vec x)
     return P2P_EUSER;
 }
 
-START_TEST(a_silent_failure_gets_no_stale_sentence)
+START_TEST(a_silent_failure_gets_no_stale_message)
 {
     p2p_problem_vt table = user_table;
     p2p_problem *problem;
@@ -737,7 +737,7 @@ Suite *
 oracle_suite(void)
 {
     Suite *suite = suite_create("oracle");
-    TCase *tc = tcase_create("door");
+    TCase *tc = tcase_create("call_checks");
 
     tcase_add_loop_test(tc, bad_specs_are_named, 0, 16);
     tcase_add_test(tc, what_a_problem_needs);
@@ -761,7 +761,7 @@ oracle_suite(void)
     tcase_add_test(tc, a_user_may_offer_more);
     tcase_add_loop_test(tc, a_user_says_where_to_start, 0, 2);
     tcase_add_test(tc, a_users_table_is_checked);
-    tcase_add_test(tc, a_silent_failure_gets_no_stale_sentence);
+    tcase_add_test(tc, a_silent_failure_gets_no_stale_message);
     tcase_add_test(tc, tables_of_other_versions_are_accepted);
     suite_add_tcase(suite, tc);
     return suite;

@@ -1,5 +1,5 @@
 /* The content of the web page: rates, times, states, the length of curves, and replies of other machines. */
-#include "json_number.h"
+#include "common/json_number.h"
 #include "operate/node_health.h"
 #include "runner.h"
 #include "web/dashboard.h"

@@ -1,5 +1,5 @@
 /* Result files that appear whole or not at all. */
-#include "output_file.h"
+#include "common/output_file.h"
 #include "runner.h"
 
 #include <errno.h>

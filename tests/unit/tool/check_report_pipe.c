@@ -30,12 +30,12 @@ on_log(void *user, int level, const char *line)
 }
 
 static void
-on_failure(void *user, p2p_status status, const char *sentence)
+on_failure(void *user, p2p_status status, const char *message)
 {
     size_t used = strlen(heard);
 
     (void)user;
-    snprintf(heard + used, sizeof heard - used, "failure %d %s;", (int)status, sentence);
+    snprintf(heard + used, sizeof heard - used, "failure %d %s;", (int)status, message);
 }
 
 static const report_handlers handlers = { NULL, on_report, on_log, on_failure, NULL };

@@ -3,7 +3,7 @@
 
 Suite *dashboard_suite(void);
 Suite *gof_suite(void);
-Suite *losses_suite(void);
+Suite *failure_reasons_suite(void);
 Suite *monitor_suite(void);
 Suite *output_file_suite(void);
 Suite *plan_suite(void);
@@ -12,7 +12,7 @@ Suite *report_pipe_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { dashboard_suite(),   gof_suite(),  losses_suite(),     monitor_suite(),
+    Suite *suites[] = { dashboard_suite(),   gof_suite(),  failure_reasons_suite(), monitor_suite(),
                         output_file_suite(), plan_suite(), report_pipe_suite() };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -1,14 +1,14 @@
-tool_progress_sources = apps/p2popt/command.c apps/p2popt/json_output.c apps/p2popt/progress.c apps/p2popt/side_thread.c
+tool_progress_sources = apps/p2popt/common/command.c apps/p2popt/common/json_output.c apps/p2popt/common/progress.c apps/p2popt/common/side_thread.c
 
 # Parts of the tool, with the installed library alone.
 check_PROGRAMS += check_tool
 TESTS += check_tool
-check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/check_losses.c %D%/check_monitor.c %D%/check_output_file.c %D%/check_plan.c %D%/check_report_pipe.c \
-	apps/p2popt/data_file.c $(tool_progress_sources) \
-	apps/p2popt/optima/equilibrium.c apps/p2popt/optima/losses.c apps/p2popt/run/iterates.c apps/p2popt/run/monitor.c apps/p2popt/optima/objective.c apps/p2popt/optima/optimum.c apps/p2popt/optima/proximal_optimum.c \
+check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/check_failure_reasons.c %D%/check_monitor.c %D%/check_output_file.c %D%/check_plan.c %D%/check_report_pipe.c \
+	apps/p2popt/common/data_file.c $(tool_progress_sources) \
+	apps/p2popt/optima/equilibrium.c apps/p2popt/run/failure_reasons.c apps/p2popt/run/iterates.c apps/p2popt/run/monitor.c apps/p2popt/optima/objective.c apps/p2popt/optima/optimum.c apps/p2popt/optima/proximal_optimum.c \
 	apps/p2popt/study/gof_domain.c apps/p2popt/study/gof_statistic.c apps/p2popt/study/plan_search.c apps/p2popt/study/step_model.c \
 	apps/p2popt/operate/log_level.c apps/p2popt/operate/node_health.c apps/p2popt/web/dashboard.c apps/p2popt/web/swarm_view.c \
-	apps/p2popt/output_file.c apps/p2popt/run/report_pipe.c
+	apps/p2popt/common/output_file.c apps/p2popt/run/report_pipe.c
 check_tool_CPPFLAGS = $(unit_cppflags) -I$(top_srcdir)/apps/p2popt
 check_tool_CFLAGS = $(unit_cflags) $(JANSSON_CFLAGS)
 check_tool_LDADD = libunit.la libp2popt.la $(LAPACKE_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)

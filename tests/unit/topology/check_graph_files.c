@@ -105,7 +105,7 @@ START_TEST(edge_lists_carry_weights)
 END_TEST
 
 static const struct {
-    const char *text, *sentence, *mixing;
+    const char *text, *message, *mixing;
 } bad_lists[] = {
     { "", "a.edges: no nodes", NULL },
     { "# nothing\n", "a.edges: no nodes", NULL },
@@ -152,10 +152,10 @@ START_TEST(bad_edge_lists_are_refused)
     const char *path = put("a.edges", bad_lists[_i].text);
 
     ck_assert_msg(p2p_topology_read(&t, path, bad_lists[_i].mixing, 0) != P2P_OK, "accepted: %s", bad_lists[_i].text);
-    ck_assert_msg(strncmp(p2p_last_error(), folder, strlen(folder)) == 0 &&
-                      strncmp(p2p_last_error() + strlen(folder) + 1, bad_lists[_i].sentence,
-                              strlen(bad_lists[_i].sentence)) == 0,
-                  "sentence \"%s\", expected \"%s\"", p2p_last_error(), bad_lists[_i].sentence);
+    ck_assert_msg(
+        strncmp(p2p_last_error(), folder, strlen(folder)) == 0 &&
+            strncmp(p2p_last_error() + strlen(folder) + 1, bad_lists[_i].message, strlen(bad_lists[_i].message)) == 0,
+        "message \"%s\", expected \"%s\"", p2p_last_error(), bad_lists[_i].message);
     ck_assert_ptr_null(t);
 }
 END_TEST
@@ -378,7 +378,7 @@ START_TEST(graphml_is_read)
 END_TEST
 
 static const struct {
-    const char *text, *sentence;
+    const char *text, *message;
 } bad_graphml[] = {
     { "<graph/>", "c.graphml:1: <graph>: expected <graphml>" },
     { "<graphml>\n<graph>\n", "c.graphml:3: no element found" },
@@ -413,8 +413,8 @@ START_TEST(bad_graphml_is_refused)
     const char *path = put("c.graphml", bad_graphml[_i].text);
 
     ck_assert_msg(p2p_topology_read(&t, path, NULL, 0) != P2P_OK, "accepted: %s", bad_graphml[_i].text);
-    ck_assert_msg(strstr(p2p_last_error(), bad_graphml[_i].sentence) != NULL, "sentence \"%s\", expected \"%s\"",
-                  p2p_last_error(), bad_graphml[_i].sentence);
+    ck_assert_msg(strstr(p2p_last_error(), bad_graphml[_i].message) != NULL, "message \"%s\", expected \"%s\"",
+                  p2p_last_error(), bad_graphml[_i].message);
     ck_assert_ptr_null(t);
 }
 END_TEST

@@ -107,7 +107,7 @@ static const struct {
     const char *spec, *mixing;
     size_t nodes;
     p2p_status status;
-    const char *sentence;
+    const char *message;
 } refusals[] = {
     { "rings", NULL, 4, P2P_EPARSE, "topology \"rings\": unknown; did you mean ring?" },
     { "ring", "best", 4, P2P_EPARSE, "mixing \"best\": unknown; expected one of: auto, metropolis, max-degree" },
@@ -144,7 +144,7 @@ START_TEST(what_cannot_be_is_refused)
     p2p_topology *t = (p2p_topology *)1;
 
     ck_fails(p2p_topology_new(&t, refusals[_i].spec, refusals[_i].mixing, refusals[_i].nodes, 1), refusals[_i].status,
-             refusals[_i].sentence);
+             refusals[_i].message);
     ck_assert_ptr_null(t);
 }
 END_TEST

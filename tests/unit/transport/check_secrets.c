@@ -2,10 +2,10 @@
 #include "config.h"
 
 #include "runner.h"
-#include "transport/imports.h"
-#include "transport/zmq_secret.h"
-#include "transport/zmq_socket.h"
-#include "wire/seal.h"
+#include "transport/zmq/imports.h"
+#include "transport/zmq/zmq_secret.h"
+#include "transport/zmq/zmq_socket.h"
+#include "wire/signed_digest.h"
 
 #include <dirent.h>
 #include <dlfcn.h>

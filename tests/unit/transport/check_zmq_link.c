@@ -1,7 +1,7 @@
 /* The real link between two nodes of one process: keys, refusals, limits. Every wait is for an event. */
 #include "runner.h"
-#include "transport/zmq_link.h"
-#include "transport/zmq_packet.h"
+#include "transport/zmq/zmq_link.h"
+#include "transport/zmq/zmq_packet.h"
 
 #include <arpa/inet.h>
 #include <linux/filter.h>
@@ -112,7 +112,7 @@ listen_on(party *p)
 static p2p_status
 open_party(party *p, const party *other, uint32_t rank, int secure, const char *key, const p2pi_zmq_member *members)
 {
-    p2pi_zmq_peer peer = { .rank = rank, .key = key };
+    p2pi_zmq_peer_config peer = { .rank = rank, .key = key };
     p2pi_zmq_config config = {
         .listen = p->endpoint,
         .listen_fd = p->fd,

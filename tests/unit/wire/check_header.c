@@ -78,7 +78,7 @@ START_TEST(bad_headers_are_refused)
     static const struct {
         size_t at;
         uint8_t value;
-        const char *sentence;
+        const char *message;
     } bad[] = {
         { 0, 'X', "does not begin" },    { 4, 1, "protocol 1" },     { 5, 0, "kind 0" },
         { 5, P2PI_KIND_END, "kind" },    { 6, 2, "element type 2" }, { 7, 4, "flags 0x4" },
@@ -90,7 +90,7 @@ START_TEST(bad_headers_are_refused)
     p2pi_header_write(&sample, bytes);
     bytes[bad[_i].at] = bad[_i].value;
     set_check(bytes);
-    ck_fails(p2pi_header_read(&h, bytes, sizeof bytes), P2P_EPROTO, bad[_i].sentence);
+    ck_fails(p2pi_header_read(&h, bytes, sizeof bytes), P2P_EPROTO, bad[_i].message);
 }
 END_TEST
 

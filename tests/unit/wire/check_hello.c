@@ -98,7 +98,7 @@ START_TEST(the_first_other_column_is_named)
 {
     static const char *const ours[] = { "price", "rooms", "area", "age" };
     static const struct {
-        const char *names[4], *sentence;
+        const char *names[4], *message;
     } others[] = {
         { { "price", "area", "rooms", "age" },
           "column of feature 1 differs: node 2 has \"rooms\", node 5 has \"area\"; all nodes need the same columns" },
@@ -107,7 +107,7 @@ START_TEST(the_first_other_column_is_named)
         { { "age", "price", "rooms", "area" }, "label column differs: node 2 has \"price\", node 5 has \"age\"" },
     };
 
-    ck_fails(compare_columns(ours, 4, others[_i].names, 4), P2P_EREFUSED, others[_i].sentence);
+    ck_fails(compare_columns(ours, 4, others[_i].names, 4), P2P_EREFUSED, others[_i].message);
 }
 END_TEST
 

@@ -1,0 +1,107 @@
+#include "common/data_file.h"
+
+#include "common/progress.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+void
+data_file_report(const p2p_data *data, const char *path)
+{
+    if (p2p_data_schema(data)->column_count == 0 || strncmp(path, "sample:", 7) == 0)
+        return;
+    progress_clear();
+    fprintf(stderr, "p2popt: %s: %s\n", path, p2p_data_summary(data));
+    for (size_t i = 0; p2p_data_guess(data, i) != NULL; i++)
+        fprintf(stderr, "p2popt: notice: %s\n", p2p_data_guess(data, i));
+}
+
+/* Returns 1 if the problem has the option intercept, and the spec does not switch it on. */
+static int
+lacks_intercept(const char *spec)
+{
+    const size_t length = strcspn(spec, ":");
+    const p2p_entry *entry;
+
+    for (size_t i = 0; (entry = p2p_family_entry(P2P_FAMILY_PROBLEM, i)) != NULL; i++)
+        if (strlen(entry->name) == length && strncmp(entry->name, spec, length) == 0)
+            for (const p2p_option *o = entry->options; o != NULL && o->key != NULL; o++)
+                if (strcmp(o->key, "intercept") == 0)
+                    return strstr(spec, "intercept") == NULL || strstr(spec, "intercept=no") != NULL;
+    return 0;
+}
+
+/* Labels that were centred and then rounded still count as centred. */
+static int
+labels_are_centred(const p2p_data *data)
+{
+    const p2p_column *label = &p2p_data_schema(data)->label;
+    const p2p_view labels = { p2p_data_labels(data), p2p_data_rows(data), P2P_F64 };
+
+    return label->level_count == 0 && fabs(label->mean) <= 1e-3 * p2p_vec_norm2(labels) / sqrt((double)labels.dim);
+}
+
+void
+data_file_advise(const p2p_data *data, const char *path, const char *problem)
+{
+    const int needs_intercept = lacks_intercept(problem) && !labels_are_centred(data);
+
+    progress_clear();
+    if (p2p_data_unequal(data)[0] != '\0' && strncmp(problem, "consensus", 9) != 0)
+        fprintf(stderr, "p2popt: %s: %s%s\n", path, p2p_data_unequal(data),
+                needs_intercept ? ". With scale, the problem needs intercept=yes: the mean of the labels is not 0"
+                                : "");
+    else if (p2p_data_schema(data)->scale != P2P_SCALE_NONE && needs_intercept)
+        fprintf(stderr,
+                "p2popt: notice: scale shifts the features, and the mean of the labels is not 0: add intercept=yes "
+                "to %s\n",
+                problem);
+}
+
+p2p_status
+data_file_read(p2p_data **out, const char *path, const char *rule)
+{
+    static int reported;
+    const p2p_status st = p2p_data_read(out, path, &(p2p_shard){ sizeof(p2p_shard), 1, P2P_ALL_RANKS, rule });
+
+    if (st == P2P_OK && !reported) {
+        reported = 1;
+        data_file_report(*out, path);
+    }
+    return st;
+}
+
+p2p_status
+data_file_prepare(p2p_swarm *swarm, size_t *nodes)
+{
+    p2p_text copy;
+    p2p_data *data;
+    p2p_status st;
+    int fd; /* stays open until the command ends */
+
+    if (*p2p_swarm_get(swarm, "data") == '\0')
+        return P2P_OK;
+    if ((st = p2p_data_buffer(p2p_swarm_get(swarm, "data"), &copy, &fd)) == P2P_OK && fd >= 0)
+        st = p2p_swarm_set(swarm, "data", copy.s);
+    if (st != P2P_OK || *nodes > 0 || strncmp(p2p_swarm_get(swarm, "shard"), "column:", 7) != 0)
+        return st;
+    if ((st = data_file_read(&data, p2p_swarm_get(swarm, "data"), p2p_swarm_get(swarm, "shard"))) == P2P_OK)
+        *nodes = p2p_data_sites(data);
+    p2p_data_destroy(&data);
+    return st;
+}
+
+void
+data_file_progress(void *user, const char *path, int pass, double fraction)
+{
+    const char *slash = strrchr(path, '/');
+
+    (void)user;
+    if (fraction == 0)
+        progress_begin("reading %s", slash != NULL ? slash + 1 : path);
+    if (fraction < 1)
+        progress_update(fraction, "pass %d of 2", pass);
+    else
+        progress_end();
+}

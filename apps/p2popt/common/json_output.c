@@ -1,0 +1,74 @@
+#include "common/json_output.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static int pending, lost;
+static char error[2048];
+
+static void
+keep_promise(void)
+{
+    if (!pending)
+        return;
+    json_note_error("the command has ended without a result");
+    json_print(json_pack("{s:s}", "end", "failed"), JSON_INDENT(2));
+}
+
+void
+json_promise(int promised)
+{
+    if (promised && !pending)
+        atexit(keep_promise);
+    pending = promised;
+}
+
+void
+json_note_error(const char *message)
+{
+    if (error[0] == '\0')
+        snprintf(error, sizeof error, "%s", message);
+}
+
+void
+json_print(json_t *result, size_t flags)
+{
+    if ((lost = result == NULL))
+        return;
+    if (error[0] != '\0')
+        json_object_set_new(result, "error", json_text(error));
+    json_dumpf(result, stdout, flags);
+    putchar('\n');
+    json_decref(result);
+    pending = 0;
+}
+
+int
+json_print_stopped(void)
+{
+    static const char object[] = "{\"end\": \"stopped\", \"rounds\": 0}\n";
+
+    return !pending || write(STDOUT_FILENO, object, sizeof object - 1) > 0;
+}
+
+int
+json_is_lost(void)
+{
+    return lost;
+}
+
+json_t *
+json_text(const char *text)
+{
+    json_t *value = text != NULL ? json_string(text) : json_null();
+    char *ascii;
+
+    if (value != NULL || text == NULL || (ascii = strdup(text)) == NULL)
+        return value;
+    for (char *c = ascii; *c != '\0'; c++)
+        *c = (unsigned char)*c > 127 ? '?' : *c;
+    value = json_string(ascii);
+    free(ascii);
+    return value;
+}

@@ -1,0 +1,21 @@
+/* With --json, a command prints exactly one JSON value, however it ends. */
+#ifndef JSON_OUTPUT_H
+#define JSON_OUTPUT_H
+
+#include "common/json_number.h"
+
+/** 1: if the process exits without a call of json_print, it prints an object with "end": "failed" and "error". */
+void json_promise(int promised);
+/** Keep the first error message for the member "error". */
+void json_note_error(const char *message);
+/** Print the result on standard output with the flags of json_dumpf, and release it. */
+void json_print(json_t *result, size_t flags);
+/** Keep the promise in a signal handler that calls _exit. Returns 0 if the object cannot be written. */
+int json_print_stopped(void);
+/** Returns 1 if json_print got NULL instead of a result. */
+int json_is_lost(void);
+
+/** A string, or null for NULL. If the text is not UTF-8, '?' replaces all bytes above 127. */
+json_t *json_text(const char *text);
+
+#endif

@@ -1,0 +1,41 @@
+/* --method auto of run and init. It sets the method, and some keys of the swarm that the user has not given. */
+#ifndef METHOD_CHOICE_H
+#define METHOD_CHOICE_H
+
+#include "common/command.h"
+
+#include <p2popt.h>
+
+enum { OPTION_METHOD = 1500, OPTION_LINKS };
+
+/* clang-format off */
+#define METHOD_CHOICE_OPTIONS(links) \
+    { "method", OPTION_METHOD, "SPEC", "the algorithm; auto also chooses topology and compressor, unless given [auto]" }, \
+    { "links", OPTION_LINKS, "RATE,LATENCY", "links that --method auto assumes [" links "]" }
+/* clang-format on */
+
+/** It starts zeroed, with the default links of the command. */
+typedef struct {
+    const char *method; /* of the user, or "plan"; NULL: auto */
+    int links_given;
+    p2p_choice rules;
+} method_choice;
+
+/** Parse the argument of --links. A wrong one is a usage error, and exits. */
+p2p_sim_links links_argument(const command *cmd, const char *text);
+
+/** Returns 1 if the letter is one of METHOD_CHOICE_OPTIONS. A wrong argument is a usage error, and exits. */
+int method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swarm, int letter, const char *argument);
+
+/**
+ * Choose, unless the user has named a method. The swarm must not be fixed yet.
+ *
+ * @param problem the function of one node. NULL: it is opened from the swarm, whose data may be on other machines only.
+ * @return P2P_OK; errors of the topology.
+ */
+p2p_status method_choice_apply(method_choice *self, p2p_swarm *swarm, size_t nodes, p2p_problem *problem);
+
+/** Print the choice and its reason as one line on stderr, unless the user has named a method. */
+void method_choice_print(const command *cmd, const method_choice *self);
+
+#endif

@@ -1,0 +1,216 @@
+#include "common/progress.h"
+
+#include "common/command.h"
+#include "common/side_thread.h"
+
+#include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+enum { DEPTH_MOST = 4, LINE_SIZE = 512 };
+
+static const double redraw_seconds = 0.1;
+
+typedef struct {
+    char name[128], state[128];
+    double begun, fraction;
+} operation;
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct {
+    int prepared, quiet, terminal, drawn;
+    double interval;        /* seconds between two lines */
+    double due, single_due; /* times of the next line of operations, and of progress_show */
+    size_t depth;           /* operations beyond DEPTH_MOST are only counted */
+    operation open[DEPTH_MOST];
+    side_thread ticker;
+} display;
+
+duration_text
+progress_duration(double seconds)
+{
+    static const struct {
+        double seconds;
+        const char *name;
+    } units[] = { { 86400, "d" }, { 3600, "h" }, { 60, "min" }, { 1, "s" } };
+    duration_text text = { "over 1000 d" };
+    size_t unit = 0;
+
+    while (unit < 3 && seconds < 2 * units[unit].seconds)
+        unit++;
+    if (seconds < 1000 * units[0].seconds)
+        snprintf(text.s, sizeof text.s, "%.0f %s", ceil(seconds / units[unit].seconds), units[unit].name);
+    return text;
+}
+
+/* ---- with the lock held */
+
+static void
+forget_after_fork(void)
+{
+    pthread_mutex_init(&lock, NULL);
+    display.ticker.running = display.drawn = 0;
+    display.quiet = 1;
+}
+
+static void
+prepare(void)
+{
+    const char *given = getenv("P2POPT_PROGRESS");
+    const double seconds = given == NULL ? 2 : strcmp(given, "never") == 0 ? INFINITY : atof(given);
+
+    if (display.prepared)
+        return;
+    display.prepared = 1;
+    display.terminal = isatty(STDERR_FILENO);
+    display.interval = display.terminal ? redraw_seconds : seconds;
+    display.due = command_clock() + seconds;
+    pthread_atfork(NULL, NULL, forget_after_fork);
+}
+
+/* A line that wraps cannot be redrawn, so it is cut at the width of the terminal. */
+static void
+draw(const char *line)
+{
+    struct winsize size = { 0 };
+
+    ioctl(STDERR_FILENO, TIOCGWINSZ, &size);
+    if (display.terminal)
+        fprintf(stderr, "\r\033[K%.*s", size.ws_col > 1 ? size.ws_col - 1 : LINE_SIZE, line);
+    else
+        fprintf(stderr, "%s\n", line);
+    display.drawn = display.terminal;
+}
+
+static void
+describe(FILE *out, const operation *o, double now)
+{
+    const double passed = now - o->begun;
+
+    fprintf(out, "%s: %s%s", o->name, o->state, o->state[0] != '\0' ? ", " : "");
+    if (!isnan(o->fraction))
+        fprintf(out, "%.0f %%, ", floor(100 * o->fraction));
+    fputs(progress_duration(floor(passed)).s, out);
+    if (o->fraction > 0 && o->fraction < 1)
+        fprintf(out, ", ETA %s", progress_duration(passed / o->fraction - passed).s);
+}
+
+static void
+draw_operations(void)
+{
+    const double now = command_clock();
+    char line[LINE_SIZE] = "";
+    FILE *out;
+
+    if (display.quiet || display.depth == 0 || now < display.due ||
+        (out = fmemopen(line, sizeof line - 1, "w")) == NULL)
+        return;
+    for (size_t i = 0; i < display.depth && i < DEPTH_MOST; i++) {
+        fputs(i > 0 ? " | " : "", out);
+        describe(out, &display.open[i], now);
+    }
+    fclose(out);
+    draw(line);
+    display.due = now + display.interval;
+}
+
+/* ---- the interface */
+
+static void *
+tick(void *unused)
+{
+    while (side_thread_pause(&display.ticker, redraw_seconds)) {
+        pthread_mutex_lock(&lock);
+        draw_operations();
+        pthread_mutex_unlock(&lock);
+    }
+    return unused;
+}
+
+/* If the thread cannot start, progress_update still draws the line. */
+void
+progress_begin(const char *format, ...)
+{
+    operation o = { .begun = command_clock(), .fraction = NAN };
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(o.name, sizeof o.name, format, args);
+    va_end(args);
+    pthread_mutex_lock(&lock);
+    prepare();
+    if (display.depth < DEPTH_MOST)
+        display.open[display.depth] = o;
+    if (display.depth++ == 0 && !display.quiet)
+        side_thread_start(&display.ticker, tick, NULL);
+    pthread_mutex_unlock(&lock);
+}
+
+void
+progress_update(double fraction, const char *format, ...)
+{
+    va_list args;
+
+    pthread_mutex_lock(&lock);
+    if (display.depth > 0 && display.depth <= DEPTH_MOST) {
+        operation *o = &display.open[display.depth - 1];
+
+        va_start(args, format);
+        vsnprintf(o->state, sizeof o->state, format, args);
+        va_end(args);
+        o->fraction = fraction;
+        draw_operations();
+    }
+    pthread_mutex_unlock(&lock);
+}
+
+void
+progress_end(void)
+{
+    pthread_mutex_lock(&lock);
+    const int was_last = display.depth > 0 && --display.depth == 0;
+    pthread_mutex_unlock(&lock);
+    if (was_last) {
+        side_thread_join(&display.ticker);
+        progress_clear();
+    }
+}
+
+/* The next line waits a moment, so that the caller can print first. */
+void
+progress_clear(void)
+{
+    pthread_mutex_lock(&lock);
+    if (display.drawn)
+        fputs("\r\033[K", stderr);
+    if (display.terminal)
+        display.due = fmax(display.due, command_clock() + redraw_seconds);
+    display.drawn = 0;
+    pthread_mutex_unlock(&lock);
+}
+
+void
+progress_quiet(void)
+{
+    pthread_mutex_lock(&lock);
+    display.quiet = 1;
+    pthread_mutex_unlock(&lock);
+}
+
+void
+progress_show(const char *line)
+{
+    const double now = command_clock();
+
+    pthread_mutex_lock(&lock);
+    prepare();
+    if (!display.quiet && now >= display.single_due) {
+        draw(line);
+        display.single_due = now + fmin(display.interval, 2);
+    }
+    pthread_mutex_unlock(&lock);
+}

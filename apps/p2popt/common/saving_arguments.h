@@ -1,0 +1,43 @@
+/* --checkpoint, --checkpoint-every, --resume and --resume-if-any, the same for `p2popt run` and each of its nodes. */
+#ifndef SAVING_ARGUMENTS_H
+#define SAVING_ARGUMENTS_H
+
+#include "common/command.h"
+
+enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_RESUME_IF_ANY };
+
+#define SAVING_OPTIONS                                                                                               \
+    { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints" },                                            \
+        { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N",                                                          \
+          "rounds between checkpoints; 0: only at the end [1000]" },                                                 \
+        { "resume", OPTION_RESUME, NULL, "begin with the newest round of which every node has a checkpoint" },       \
+    {                                                                                                                \
+        "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if there are checkpoints, otherwise start at round 0"   \
+    }
+
+typedef struct {
+    const char *folder;
+    long long every;
+    int resume; /* as in p2p_node_config */
+} saving_arguments;
+
+/** Where nothing is asked for. */
+#define SAVING_DEFAULT                                                                                               \
+    {                                                                                                                \
+        NULL, 1000, 0                                                                                                \
+    }
+
+/** Whether the letter is one of these options; then its argument is taken. */
+int saving_take(const command *self, saving_arguments *arguments, int letter, const char *argument);
+
+/** Behind all options: the others need --checkpoint. A usage error and exit. */
+void saving_check(const command *self, const saving_arguments *arguments);
+
+/** Copy the arguments to the config of a node. */
+void saving_prepare(const saving_arguments *arguments, p2p_node_config *config);
+
+/** The same as arguments of `p2popt node`, from argv[n] on; returns the next n. */
+enum { SAVING_WORDS = 5, SAVING_TEXT = 24 };
+int saving_words(const saving_arguments *arguments, char **argv, int n, char every[SAVING_TEXT]);
+
+#endif

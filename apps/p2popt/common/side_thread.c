@@ -1,0 +1,63 @@
+#include "common/side_thread.h"
+
+#include "common/command.h"
+
+#include <math.h>
+#include <signal.h>
+
+int
+side_thread_start(side_thread *self, void *(*work)(void *), void *user)
+{
+    pthread_condattr_t monotonic;
+    sigset_t all, before;
+    int error;
+
+    *self = (side_thread){ .lock = PTHREAD_MUTEX_INITIALIZER };
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&self->woken, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    error = pthread_create(&self->thread, NULL, work, user);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    self->running = error == 0;
+    return error;
+}
+
+int
+side_thread_pause(side_thread *self, double seconds)
+{
+    const double until = command_clock() + seconds;
+    const struct timespec deadline = { (time_t)until, (long)(1e9 * (until - floor(until))) };
+    int ending;
+
+    pthread_mutex_lock(&self->lock);
+    while (!self->ending && pthread_cond_timedwait(&self->woken, &self->lock, &deadline) == 0)
+        continue;
+    ending = self->ending;
+    pthread_mutex_unlock(&self->lock);
+    return !ending;
+}
+
+void
+side_thread_end(side_thread *self)
+{
+    if (!self->running)
+        return;
+    pthread_mutex_lock(&self->lock);
+    self->ending = 1;
+    pthread_cond_signal(&self->woken);
+    pthread_mutex_unlock(&self->lock);
+}
+
+void
+side_thread_join(side_thread *self)
+{
+    if (!self->running)
+        return;
+    side_thread_end(self);
+    pthread_join(self->thread, NULL);
+    pthread_cond_destroy(&self->woken);
+    self->running = 0;
+}

@@ -1,0 +1,21 @@
+/* Every key of a swarm description is an option of the commands that make one: --method, --compressor, ... */
+#ifndef SWARM_ARGUMENTS_H
+#define SWARM_ARGUMENTS_H
+
+#include "common/command.h"
+
+/** Append the keys of p2p_swarm_options() that the command does not define itself. The table is static. */
+command swarm_arguments_join(const command *own);
+
+/** The key behind a letter of the joined options. */
+const char *swarm_arguments_key(int letter);
+
+/** Set that key in the swarm; what does not fit is a usage error and exit. */
+void swarm_arguments_take(const command *self, p2p_swarm *swarm, int letter, const char *argument);
+
+/** Returns 1 if swarm_arguments_take has set the key to a value other than auto. */
+int swarm_arguments_given(const char *key);
+/** Returns the keys that the user has given. NULL ends the list. */
+const char *const *swarm_arguments_all_given(void);
+
+#endif

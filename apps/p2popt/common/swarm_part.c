@@ -1,0 +1,95 @@
+#include "common/swarm_part.h"
+
+#include "operate/certificate.h"
+
+#include <stdlib.h>
+
+p2p_status
+swarm_part_topology(const p2p_swarm *swarm, size_t nodes, p2p_topology **out)
+{
+    return p2p_topology_new(out, p2p_swarm_get(swarm, "topology"), p2p_swarm_get(swarm, "mixing"), nodes,
+                            strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));
+}
+
+void
+swarm_part_notice(const p2p_topology *topology)
+{
+    if (p2p_topology_notice(topology)[0] != '\0')
+        fprintf(stderr, "p2popt: %s: %s\n", p2p_topology_spec(topology), p2p_topology_notice(topology));
+}
+
+p2p_status
+swarm_part_count(const p2p_swarm *swarm, size_t *nodes)
+{
+    p2p_topology *topology;
+    p2p_status st = swarm_part_topology(swarm, *nodes, &topology);
+
+    if (st != P2P_OK)
+        return st;
+    *nodes = p2p_topology_size(topology);
+    swarm_part_notice(topology);
+    p2p_topology_destroy(&topology);
+    return P2P_OK;
+}
+
+p2p_status
+swarm_part_fill(p2p_swarm *swarm, size_t nodes)
+{
+    const size_t there = p2p_swarm_size(swarm);
+    p2p_status st;
+
+    if (there > 0)
+        return nodes == 0 ? P2P_OK
+                          : p2p_fail(P2P_EINVAL, "--nodes %zu: the number of nodes in the swarm description is %zu",
+                                     nodes, there);
+    st = swarm_part_count(swarm, &nodes);
+    for (size_t i = 0; i < nodes && st == P2P_OK; i++)
+        st = p2p_swarm_add(swarm, NULL, NULL);
+    return st;
+}
+
+p2p_status
+swarm_part_check(const swarm_part *self, const char *description)
+{
+    if (self->rank >= 0 && description == NULL)
+        return p2p_fail(P2P_EINVAL, "--rank %lld: needs --swarm FILE with the addresses of the other nodes",
+                        self->rank);
+    if (self->rank >= 0 && self->transport != NULL)
+        return p2p_fail(P2P_EINVAL, "--transport %s: with --rank, the endpoints determine the transport",
+                        self->transport);
+    if (self->rank < 0 && self->certificate != NULL)
+        return p2p_fail(P2P_EINVAL, "--certificate %s: expected --rank I for its node", self->certificate);
+    return P2P_OK;
+}
+
+static p2p_status
+run_node(p2p_node_config *config, p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out))
+{
+    p2p_node *node = NULL;
+    p2p_status st = problem_of(config->user, config->rank, &config->problem);
+
+    if (st == P2P_OK && (st = p2p_node_new(&node, config)) == P2P_OK)
+        st = p2p_node_run(node);
+    p2p_node_destroy(&node);
+    p2p_problem_destroy(&config->problem);
+    return st;
+}
+
+p2p_status
+swarm_part_run(const swarm_part *self, p2p_node_config *config,
+               p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out))
+{
+    p2p_identity identity;
+    p2p_status st;
+
+    if (self->rank < 0)
+        return p2p_swarm_run(config, self->transport != NULL ? self->transport : self->usual, NULL, problem_of, NULL);
+    config->rank = (size_t)self->rank;
+    if (self->certificate == NULL)
+        return run_node(config, problem_of);
+    config->identity = &identity;
+    if ((st = certificate_read(self->certificate, &identity)) == P2P_OK)
+        st = run_node(config, problem_of);
+    p2p_identity_clear(&identity);
+    return st;
+}

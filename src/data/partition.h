@@ -1,0 +1,59 @@
+/* Distributes the rows of a data set among the nodes. */
+#ifndef P2PI_PARTITION_H
+#define P2PI_PARTITION_H
+
+#include "data/dataset.h"
+
+/**
+ * Node i holds rows order[cut[i]] .. order[cut[i + 1] - 1], in this order; those behind cut[nodes] are held out for
+ * validation.
+ */
+typedef struct {
+    size_t nodes;
+    size_t *order; /* every row once; with the rule `all`, once for each node */
+    size_t *cut;   /* nodes + 2; the last one is the length of order */
+    int by_site;   /* node i has the rows of site i */
+} p2pi_partition;
+
+/** The parts of a rule that affect the reading of a file. */
+typedef struct {
+    int own;         /* each node has its own file */
+    size_t rows;     /* own: of all nodes; 0: not given */
+    size_t features; /* own: 0: not given */
+    p2p_text column; /* of the rule `column`; else "" */
+    int trusted;     /* own: the user trusts the column sums of all sites */
+    p2p_count validation;
+    const char *spec; /* borrowed from the caller of p2pi_partition_check */
+} p2pi_shard_rule;
+
+/** Number of rows that the option validation holds out. */
+size_t p2pi_partition_held_out(p2p_count wanted, size_t rows);
+
+/** Returns 1 if the sites add their profiles. tolerated: the number of Byzantine nodes that the aggregator expects. */
+static inline int
+p2pi_shard_pools(const p2pi_shard_rule *rule, size_t tolerated)
+{
+    return rule->own && (tolerated == 0 || rule->trusted);
+}
+
+/** Parse a rule. NULL is contiguous. P2P_EPARSE, P2P_EINVAL. */
+p2p_status p2pi_partition_check(const char *rule, p2pi_shard_rule *out);
+
+/** The rows that a rule distributes. */
+typedef struct {
+    size_t rows;
+    const double *labels;
+    const p2pi_classes *classes;
+    p2pi_sites sites;
+} p2pi_deck;
+
+/** Distribute rows by a rule. P2P_EINVAL: a node gets no row; P2P_ENOMEM. */
+p2p_status p2pi_partition_make(p2pi_partition *out, const char *rule, size_t nodes, const p2pi_deck *deck);
+/** Store the sizes of all shards in the shard of one node. Node `nodes` has the rows for validation. P2P_ENOMEM. */
+p2p_status p2pi_partition_place(const p2pi_partition *self, size_t node, p2p_data *shard);
+void p2pi_partition_clear(p2pi_partition *self);
+
+/** floor(i rows / nodes): the first row of node i if all nodes get equally many rows. i <= nodes < 2^32. */
+size_t p2pi_partition_even_cut(size_t i, size_t nodes, size_t rows);
+
+#endif

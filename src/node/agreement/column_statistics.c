@@ -1,0 +1,328 @@
+#include "node/agreement/column_statistics.h"
+
+#include "base/fail.h"
+#include "data/profile_bytes.h"
+#include "data/profile_sum.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { SUM, RESULT, ROW_BYTES = 4 };
+static const double first_pause = 1, longest_pause = 16; /* seconds until a message is repeated */
+
+/* A checked copy of a payload. */
+typedef struct {
+    p2pi_arena *arena; /* NULL: there is no message */
+    uint8_t *bytes;
+    size_t len;
+    p2pi_profile *profile;
+} payload;
+
+typedef struct {
+    payload sum;      /* of a child */
+    uint32_t session; /* that has got the current message of this node; 0: none */
+    double sent_at, pause;
+    int waits; /* the neighbour has shown that it lacks the result */
+} neighbour;
+
+struct p2pi_column_statistics {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    size_t nodes;
+    payload sum, result;
+    int accepted;
+    size_t *rows;
+    neighbour of[];
+};
+
+p2pi_column_statistics *
+p2pi_column_statistics_new(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    const size_t nodes = p2p_swarm_size(node->swarm);
+    size_t *rows = p2pi_arena_array(node->arena, nodes, sizeof *rows);
+
+    return rows != NULL ? P2PI_COMPONENT(p2pi_column_statistics, node, .outbox = outbox, .nodes = nodes, .rows = rows)
+                        : NULL;
+}
+
+static void
+forget_sums(p2pi_column_statistics *self)
+{
+    p2pi_arena_destroy(&self->sum.arena);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        p2pi_arena_destroy(&self->of[i].sum.arena);
+}
+
+void
+p2pi_column_statistics_free(p2pi_column_statistics *self)
+{
+    if (self == NULL)
+        return;
+    forget_sums(self);
+    p2pi_arena_destroy(&self->result.arena);
+}
+
+const p2pi_profile *
+p2pi_column_statistics_result(const p2pi_column_statistics *self)
+{
+    return self->result.arena != NULL ? self->result.profile : NULL;
+}
+
+const size_t *
+p2pi_column_statistics_rows(const p2pi_column_statistics *self)
+{
+    return self->rows;
+}
+
+/* ---- messages */
+
+/* Offset of the rows of a node. The profile follows the last node. */
+static size_t
+offset_of(size_t rank)
+{
+    return 1 + ROW_BYTES * rank;
+}
+
+static size_t
+rows_in(const uint8_t *bytes, size_t rank)
+{
+    p2pi_reader r = p2pi_reader_of(bytes + offset_of(rank), ROW_BYTES);
+
+    return (size_t)p2pi_read_uint(&r, ROW_BYTES);
+}
+
+/* A site that has joined late has rows in the result, but is not in its profile. */
+static p2p_status
+check_rows(const p2pi_column_statistics *self, const payload *m)
+{
+    uint64_t total = 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        total += rows_in(m->bytes, rank);
+    if (total == m->profile->rows || (total > m->profile->rows && m->bytes[0] == RESULT))
+        return P2P_OK;
+    return p2p_fail(P2P_EPROTO, "sums of columns: the rows of the sites do not add up");
+}
+
+/* *out changes only on success. */
+static p2p_status
+store(const p2pi_column_statistics *self, payload *out, const uint8_t *bytes, size_t len)
+{
+    const size_t start = offset_of(self->nodes);
+    payload m = { .len = len };
+    p2p_status st = P2P_ENOMEM;
+
+    if (p2pi_arena_new(&m.arena) == P2P_OK && (m.bytes = p2pi_arena_take(m.arena, len)) != NULL &&
+        (m.profile = p2pi_arena_take(m.arena, sizeof *m.profile)) != NULL) {
+        memcpy(m.bytes, bytes, len);
+        st = p2pi_profile_read(m.profile, m.bytes + start, len - start, m.arena);
+    }
+    if (st != P2P_OK || (st = check_rows(self, &m)) != P2P_OK) {
+        p2pi_arena_destroy(&m.arena);
+        return st;
+    }
+    p2pi_arena_destroy(&out->arena);
+    *out = m;
+    return P2P_OK;
+}
+
+static p2p_status
+compose(const p2pi_column_statistics *self, payload *out, int kind, const p2pi_profile *profile)
+{
+    uint8_t *bytes = malloc(P2PI_COLUMN_STATISTICS_BYTES);
+    p2pi_writer w;
+    p2p_status st;
+
+    if (bytes == NULL)
+        return p2pi_fail_memory("columns", P2PI_COLUMN_STATISTICS_BYTES);
+    w = p2pi_writer_of(bytes, P2PI_COLUMN_STATISTICS_BYTES - P2PI_HEADER_BYTES);
+    p2pi_write_uint(&w, (uint64_t)kind, 1);
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        p2pi_write_uint(&w, self->rows[rank], ROW_BYTES);
+    p2pi_profile_write(&w, profile);
+    st = w.failed ? p2p_fail(P2P_ENOTSUP, "%zu columns: expected at most %d bytes of names, levels and sums",
+                             profile->count, P2PI_COLUMN_STATISTICS_BYTES)
+                  : store(self, out, bytes, (size_t)(w.at - bytes));
+    free(bytes);
+    return st;
+}
+
+/* ---- sending */
+
+static void
+send_again_to_all(p2pi_column_statistics *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].session = 0;
+}
+
+static const payload *
+message_for(const p2pi_column_statistics *self, size_t i)
+{
+    static const payload request;
+    const int is_parent = self->node->near.peers[i] == self->node->layout->parent[self->node->rank];
+
+    return self->accepted ? &self->result : is_parent && self->sum.arena != NULL ? &self->sum : &request;
+}
+
+/* The pause grows, so that long messages do not pile up on a slow link. */
+void
+p2pi_column_statistics_send(p2pi_column_statistics *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const p2pi_session *s = &node->sessions[i];
+        const payload *m = message_for(self, i);
+        neighbour *n = &self->of[i];
+        const int repeats = n->session == s->number;
+
+        if (!s->greeted || !s->welcomed ||
+            (repeats && (node->now < n->sent_at + n->pause || (self->accepted && !n->waits))) ||
+            !p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len))
+            continue;
+        *n =
+            (neighbour){ n->sum, s->number, node->now, repeats ? fmin(2 * n->pause, longest_pause) : first_pause, 0 };
+    }
+}
+
+/* ---- sums */
+
+static int
+is_child(const p2pi_node_state *node, size_t i)
+{
+    return node->layout->parent[node->near.peers[i]] == node->rank;
+}
+
+static int
+is_below(const p2pi_layout *layout, uint32_t rank, uint32_t ancestor)
+{
+    while (rank != ancestor && layout->parent[rank] != rank && layout->parent[rank] != P2PI_CUT_OFF)
+        rank = layout->parent[rank];
+    return rank == ancestor;
+}
+
+/* A site that joins late may have another spanning tree. Its sum is then only a request. */
+static p2pi_change
+take_sum(p2pi_column_statistics *self, const p2pi_node_message *message)
+{
+    const p2pi_node_state *node = self->node;
+    payload *sum = &self->of[message->from].sum;
+
+    if (self->result.arena != NULL || !is_child(node, message->from) ||
+        (sum->arena != NULL && sum->len == message->header.payload &&
+         memcmp(sum->bytes, message->payload, sum->len) == 0))
+        return P2PI_NO_CHANGE;
+    for (uint32_t rank = 0; rank < self->nodes; rank++)
+        if (rows_in(message->payload, rank) > 0 && !is_below(node->layout, rank, message->header.sender))
+            return p2pi_because(P2PI_INVALID, "sums of columns: node %u is not in the subtree of the sender", rank);
+    if (store(self, sum, message->payload, message->header.payload) != P2P_OK)
+        return P2PI_INVALID;
+    p2pi_arena_destroy(&self->sum.arena);
+    return P2PI_ACCEPTED;
+}
+
+static p2p_status
+add_child(p2pi_column_statistics *self, size_t i)
+{
+    const payload *child = &self->of[i].sum;
+    char us[16], them[16];
+
+    snprintf(us, sizeof us, "node %u", self->node->rank);
+    snprintf(them, sizeof them, "node %u", self->node->near.peers[i]);
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        self->rows[rank] += rows_in(child->bytes, rank);
+    return p2pi_profile_sum(self->sum.profile, us, child->profile, them, self->sum.arena);
+}
+
+/* The children are added in the order of their ranks, so that the result does not depend on timing. */
+p2p_status
+p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own)
+{
+    const p2pi_node_state *node = self->node;
+    const int is_root = node->layout->parent[node->rank] == node->rank;
+    p2p_status st;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (is_child(node, i) && self->of[i].sum.arena == NULL)
+            return P2P_OK;
+    if (self->sum.arena != NULL || self->result.arena != NULL)
+        return P2P_OK;
+    memset(self->rows, 0, self->nodes * sizeof *self->rows);
+    self->rows[node->rank] = (size_t)own->rows;
+    st = compose(self, &self->sum, SUM, own);
+    for (size_t i = 0; i < node->near.degree && st == P2P_OK; i++)
+        if (is_child(node, i))
+            st = add_child(self, i);
+    send_again_to_all(self);
+    return st == P2P_OK
+               ? compose(self, is_root ? &self->result : &self->sum, is_root ? RESULT : SUM, self->sum.profile)
+               : st;
+}
+
+/* ---- the result */
+
+/* The first number for a node stays. A neighbour can therefore cause only one message for each node. */
+static void
+learn_rows(p2pi_column_statistics *self, size_t rank, size_t rows)
+{
+    p2pi_writer w = p2pi_writer_of(self->result.bytes + offset_of(rank), ROW_BYTES);
+
+    if (rows == 0 || rows_in(self->result.bytes, rank) > 0)
+        return;
+    p2pi_write_uint(&w, rows, ROW_BYTES);
+    self->rows[rank] = rows;
+    send_again_to_all(self);
+}
+
+static p2pi_change
+take_result(p2pi_column_statistics *self, const uint8_t *bytes, size_t len)
+{
+    const size_t start = offset_of(self->nodes);
+
+    if (self->result.arena == NULL)
+        return store(self, &self->result, bytes, len) == P2P_OK ? P2PI_ACCEPTED : P2PI_INVALID;
+    if (len != self->result.len || memcmp(bytes + start, self->result.bytes + start, len - start) != 0)
+        return p2pi_because(P2PI_EXPELLED, "it uses other columns or other sums than this node");
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        learn_rows(self, rank, rows_in(bytes, rank));
+    return P2PI_NO_CHANGE;
+}
+
+p2p_status
+p2pi_column_statistics_accept(p2pi_column_statistics *self, const p2pi_profile *own)
+{
+    const p2pi_node_state *node = self->node;
+    char us[16];
+
+    snprintf(us, sizeof us, "node %u", node->rank);
+    if (p2pi_profile_covers(self->result.profile, "the swarm", own, us) != P2P_OK)
+        return P2P_EREFUSED;
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        self->rows[rank] = rows_in(self->result.bytes, rank);
+    if (self->rows[node->rank] != own->rows || !p2pi_profile_may_contain(self->result.profile, own))
+        p2pi_node_log(node, 1,
+                      "the sums of the swarm do not contain the present rows of this node; its means and its scaling "
+                      "stay as they are");
+    learn_rows(self, node->rank, (size_t)own->rows);
+    self->rows[node->rank] = (size_t)own->rows;
+    self->accepted = 1;
+    forget_sums(self);
+    send_again_to_all(self);
+    return P2P_OK;
+}
+
+p2pi_change
+p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi_node_message *message)
+{
+    const size_t len = message->header.payload;
+
+    if (len > 0 &&
+        (len <= offset_of(self->nodes) || len > P2PI_COLUMN_STATISTICS_BYTES || message->payload[0] > RESULT))
+        return p2pi_because(P2PI_INVALID, "sums of columns: %zu bytes of an unknown form", len);
+    self->of[message->from].waits = len == 0 || message->payload[0] == SUM;
+    if (len == 0)
+        return P2PI_NO_CHANGE;
+    return message->payload[0] == SUM ? take_sum(self, message) : take_result(self, message->payload, len);
+}

@@ -1,0 +1,46 @@
+/*
+ * The agreement on the columns, if each site has its own file. It comes before the problem exists.
+ *
+ * Each node adds the profiles of its children in the spanning tree to its own, and sends the sum to its parent. The sum
+ * of the root is the result. Every node sends the result to all neighbours, which check that it equals their own. A
+ * node that restarts or joins late gets the result in the same way. The result never changes during a run.
+ *
+ * A COLUMNS message without payload is a request for the result. The other messages are:
+ *
+ *     0: a sum, 1: the result (1 byte); the rows of each node, or 0 (4 bytes each); a profile (data/profile_bytes.h)
+ *
+ * No node can verify the sums of another one. A swarm that tolerates Byzantine nodes therefore pools only on request.
+ */
+#ifndef P2PI_COLUMN_STATISTICS_H
+#define P2PI_COLUMN_STATISTICS_H
+
+#include "data/profile.h"
+#include "node/core/outbox.h"
+
+/** Maximum bytes of a COLUMNS packet. */
+enum { P2PI_COLUMN_STATISTICS_BYTES = 4 << 20 };
+
+typedef struct p2pi_column_statistics p2pi_column_statistics;
+
+p2pi_column_statistics *p2pi_column_statistics_new(const p2pi_node_state *node, p2pi_outbox *outbox);
+void p2pi_column_statistics_free(p2pi_column_statistics *self);
+
+/** P2PI_ACCEPTED: the message is stored. P2PI_EXPELLED: the neighbour has another result than this node. */
+p2pi_change p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi_node_message *message);
+
+/** Add the profile of this node to those of its children, if all are there. P2P_EREFUSED names a difference. */
+p2p_status p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own);
+
+/** Send the messages that are due. */
+void p2pi_column_statistics_send(p2pi_column_statistics *self);
+
+/** The profile of all sites, or NULL if it is not known yet. */
+const p2pi_profile *p2pi_column_statistics_result(const p2pi_column_statistics *self);
+
+/** Check the result against the profile of this node. The node then passes it on. P2P_EREFUSED. */
+p2p_status p2pi_column_statistics_accept(p2pi_column_statistics *self, const p2pi_profile *own);
+
+/** The number of rows of each node. An entry is 0 until its node joins. */
+const size_t *p2pi_column_statistics_rows(const p2pi_column_statistics *self);
+
+#endif

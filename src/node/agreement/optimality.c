@@ -1,0 +1,425 @@
+#include "node/agreement/optimality.h"
+
+#include "node/agreement/check_schedule.h"
+#include "problem/bound.h"
+
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+enum { NO_WAVE, PLAN, ITERATES, POINT, GRADIENTS };
+
+/* A time is 2^32 round + hop. The time at which a plan was made and its leader identify a check. */
+typedef struct {
+    uint64_t made, previous; /* times of this plan and of the plan that gave `bound` */
+    double bound;            /* NaN: none */
+    double value;            /* f at the point of the bound */
+    uint32_t nodes;          /* whose data the bound includes */
+    uint32_t leader, parent; /* ranks */
+    uint32_t delay;          /* hops that are left */
+} plan;
+
+/* The payload of a CHECK message. In all waves except PLAN, a vector follows. */
+typedef struct {
+    uint64_t wave, sent;
+    plan plan;
+    p2pi_evidence evidence;
+} payload;
+_Static_assert(sizeof(payload) == 120, "a message has no padding");
+
+enum { NO_CHILD, CHILD, AWAITED_CHILD };
+
+/* The state has no pointers, so that a checkpoint can copy it. The point, the sum and the roles follow it. */
+typedef struct {
+    plan plan;
+    uint32_t wave, unsent; /* the last wave that has reached this node; the wave to send in the next hop */
+    uint32_t adding;       /* the sum of this wave is not complete */
+    uint32_t has_point;    /* the point is that of plan.bound */
+    uint64_t hops, copied; /* hops so far; hops before the iterate was copied */
+    double bound, nodes;   /* for reports */
+    p2pi_evidence evidence;
+    p2pi_check_history history;
+} state;
+
+struct p2pi_optimality {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2p_problem *problem;
+    state *s;
+    p2p_vec point, sum, work;
+    uint8_t *role;  /* of each neighbour */
+    double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
+    struct {
+        p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
+    } of[];
+};
+
+static size_t
+vector_bytes(const p2pi_optimality *self)
+{
+    return self->node->dim * p2p_dtype_size(self->node->type);
+}
+
+void *
+p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
+{
+    *bytes = sizeof(state) + 2 * vector_bytes(self) + self->node->near.degree;
+    return self->s;
+}
+
+p2pi_optimality *
+p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem)
+{
+    const p2p_vec shape = { NULL, node->dim, node->type };
+    p2pi_optimality *self = P2PI_COMPONENT(p2pi_optimality, node, .outbox = outbox, .problem = problem,
+                                           .point = shape, .sum = shape, .work = shape, .met_for = NAN);
+    size_t bytes;
+
+    if (self == NULL)
+        return NULL;
+    p2pi_optimality_memory(self, &bytes);
+    if ((self->s = p2pi_arena_take(node->arena, bytes)) == NULL ||
+        (self->work.data = p2pi_arena_take(node->arena, vector_bytes(self))) == NULL)
+        return NULL;
+    self->point.data = self->s + 1;
+    self->sum.data = (uint8_t *)self->point.data + vector_bytes(self);
+    self->role = (uint8_t *)self->sum.data + vector_bytes(self);
+    self->s->bound = NAN;
+    return self;
+}
+
+void
+p2pi_optimality_clear(p2pi_optimality *self)
+{
+    for (size_t i = 0; self != NULL && i < 2 * self->node->near.degree; i++)
+        p2pi_packet_release(self->node, &self->of[i / 2].kept[i % 2]);
+}
+
+void
+p2pi_optimality_reset(p2pi_optimality *self)
+{
+    if (self != NULL)
+        self->s->wave = self->s->unsent = self->s->adding = 0;
+}
+
+/* ---- messages */
+
+static uint64_t
+time_of(const p2pi_optimality *self, size_t hop)
+{
+    return (uint64_t)self->node->round << 32 | hop;
+}
+
+static void
+send_to(p2pi_optimality *self, size_t i, const payload *m)
+{
+    const size_t bytes = m->wave == PLAN ? 0 : vector_bytes(self);
+    const p2pi_header header = p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, sizeof *m + bytes);
+    p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &header, NULL);
+
+    if (packet == NULL)
+        return;
+    memcpy(packet->bytes + P2PI_HEADER_BYTES, m, sizeof *m);
+    memcpy(packet->bytes + P2PI_HEADER_BYTES + sizeof *m, (m->wave == POINT ? self->point : self->sum).data, bytes);
+    p2pi_outbox_send(self->outbox, i, packet);
+}
+
+static int
+is_parent(const p2pi_optimality *self, size_t i)
+{
+    return self->node->near.peers[i] == self->s->plan.parent;
+}
+
+void
+p2pi_optimality_send(p2pi_optimality *self, size_t hop)
+{
+    const uint32_t wave = self->s->unsent;
+
+    for (size_t i = 0; wave != NO_WAVE && i < self->node->near.degree; i++)
+        if (p2pi_takes_part(self->node, i) &&
+            (wave == PLAN || (wave == POINT ? self->role[i] != NO_CHILD : is_parent(self, i))))
+            send_to(self, i, &(payload){ wave, time_of(self, hop), self->s->plan, self->s->evidence });
+    self->s->unsent = NO_WAVE;
+}
+
+/* The vector of the message is copied to self->work. */
+static payload
+unpack(p2pi_optimality *self, const p2pi_packet *packet)
+{
+    const size_t at = P2PI_HEADER_BYTES + sizeof(payload);
+    payload m;
+
+    memcpy(&m, packet->bytes + P2PI_HEADER_BYTES, sizeof m);
+    memcpy(self->work.data, packet->bytes + at, packet->len - at);
+    return m;
+}
+
+static int
+is_in_range(const payload *m, size_t n)
+{
+    const p2pi_evidence *e = &m->evidence;
+
+    return m->wave >= PLAN && m->wave <= GRADIENTS && m->plan.made < m->sent && !(m->plan.bound < 0) &&
+           m->plan.nodes <= n && m->plan.leader < n && m->plan.parent < n && e->nodes >= 0 && e->nodes <= (double)n &&
+           e->smoothness >= 0 && e->convexity >= 0 && isfinite(e->convexity) && e->radius >= 0 && e->rounding >= 0 &&
+           e->spread >= 0;
+}
+
+p2pi_change
+p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
+{
+    const size_t len = message->header.payload, full = sizeof(payload) + vector_bytes(self);
+    p2pi_packet **kept = self->of[message->from].kept;
+    const int overflows = kept[0] != NULL && kept[1] != NULL;
+    payload m;
+
+    if (len != sizeof m && len != full)
+        return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected %zu or %zu", len, sizeof m, full);
+    m = unpack(self, message->packet);
+    if (!is_in_range(&m, p2p_swarm_size(self->node->swarm)) || (m.wave == PLAN) != (len == sizeof m) ||
+        (m.wave != PLAN && p2p_vec_first_nonfinite(p2p_view_of(self->work)) < self->work.dim))
+        return p2pi_because(P2PI_INVALID, "check with a number that is out of range");
+    if (kept[0] != NULL) {
+        p2pi_packet_release(self->node, &kept[1]);
+        kept[1] = kept[0];
+    }
+    kept[0] = message->packet;
+    message->packet = NULL;
+    return overflows ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
+}
+
+/* ---- plans */
+
+static int
+ends_run(const p2pi_optimality *self, const plan *p)
+{
+    return p->bound <= self->node->values->tolerance;
+}
+
+static int
+is_ending(const p2pi_optimality *self)
+{
+    return self->s->wave == PLAN && ends_run(self, &self->s->plan);
+}
+
+static int
+wins(const p2pi_optimality *self, const plan *p)
+{
+    const plan *own = &self->s->plan;
+
+    return !is_ending(self) && (self->s->wave == NO_WAVE || ends_run(self, p) || p->made > own->made ||
+                                (p->made == own->made && p->leader < own->leader));
+}
+
+static void
+adopt(p2pi_optimality *self, plan p, uint32_t parent)
+{
+    state *s = self->s;
+
+    s->has_point = s->wave == GRADIENTS && p.previous == s->plan.made && p.leader == s->plan.leader;
+    if (s->has_point && !isnan(p.bound)) {
+        s->bound = p.bound;
+        s->nodes = p.nodes;
+    }
+    s->plan = p;
+    s->plan.parent = parent;
+    s->wave = s->unsent = PLAN;
+    s->adding = 0;
+    memset(self->role, NO_CHILD, self->node->near.degree);
+}
+
+/* A plan needs one hop more than the diameter, because a node learns its children from their copies of the plan. */
+static void
+lead(p2pi_optimality *self, uint64_t now, double bound, double delay)
+{
+    const uint32_t diameter = self->node->graph.diameter;
+    plan p = { now, self->s->plan.made, bound, .leader = self->node->rank };
+
+    if (!isnan(bound)) {
+        p.nodes = (uint32_t)self->s->evidence.nodes;
+        p.value = self->s->evidence.value / p.nodes;
+    }
+    p.delay = ends_run(self, &p) ? diameter : (uint32_t)fmin(fmax(delay, diameter + 1), UINT32_MAX);
+    adopt(self, p, p.leader);
+}
+
+/*
+ * In a check, a node sends 1.5 uncompressed vectors to each neighbour in the tree, and reads all its samples. A mu with
+ * a radius needs a Hessian, which costs about dim / 8 gradients, unless the method itself sends Hessians.
+ */
+static double
+delay_of(const p2pi_optimality *self, uint64_t bits)
+{
+    const double hops = (double)self->s->hops, batch = (double)self->node->values->batch;
+    const double bytes = 1.5 * (double)(P2PI_HEADER_BYTES + sizeof(payload) + vector_bytes(self));
+    const double sending = bytes / (P2PI_HEADER_BYTES + (double)bits / 8 / hops);
+    const double gradients = isnormal(self->s->evidence.radius) && sending > 1 ? (double)self->node->dim / 8 : 0;
+    const double computing =
+        batch > 0 ? (1 + gradients) * (double)p2p_problem_samples(self->problem) / batch : gradients;
+
+    return p2pi_check_delay(&self->s->history, hops, fmax(sending, computing));
+}
+
+/* A bound without the data of some nodes counts only if they have been out of reach for return-timeout. */
+static int
+includes_enough(const p2pi_node_state *node, size_t nodes)
+{
+    return nodes == p2p_swarm_size(node->swarm) ||
+           (nodes == node->graph.reached && node->now - node->graph.changed_at >= node->values->return_timeout);
+}
+
+static p2p_status
+conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
+{
+    state *s = self->s;
+    p2pi_bound b;
+    const p2p_status st =
+        p2pi_bound_at(self->problem, p2p_view_of(self->point), &s->evidence, self->sum, self->work, &b);
+    const int holds = b.error <= b.limit && includes_enough(self->node, (size_t)s->evidence.nodes);
+
+    self->met_for =
+        !holds && b.error <= fmin(b.limit, self->node->values->tolerance) ? self->node->graph.changed_at : NAN;
+    p2pi_check_record(&s->history, (double)s->copied, b.error / fmin(b.limit, self->node->values->tolerance));
+    lead(self, now, st == P2P_OK && holds ? b.error : NAN, delay_of(self, bits));
+    return st;
+}
+
+/* ---- sums */
+
+static void
+begin_sum(p2pi_optimality *self, uint32_t wave)
+{
+    self->s->wave = wave;
+    self->s->adding = 1;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->role[i] = self->role[i] != NO_CHILD ? AWAITED_CHILD : NO_CHILD;
+}
+
+static p2p_status
+evaluate(p2pi_optimality *self, p2p_view point, p2p_view x)
+{
+    p2p_vec_copy(self->point, point);
+    begin_sum(self, GRADIENTS);
+    self->s->unsent = POINT;
+    return p2pi_evidence_of(self->problem, p2p_view_of(self->point), x, self->sum, &self->s->evidence);
+}
+
+/* Send a complete sum to the parent. Returns 1 instead if this node is the leader. */
+static int
+completes(p2pi_optimality *self)
+{
+    state *s = self->s;
+
+    if (!s->adding || memchr(self->role, AWAITED_CHILD, self->node->near.degree) != NULL)
+        return 0;
+    if (s->plan.parent == self->node->rank)
+        return 1;
+    s->adding = 0;
+    s->unsent = s->wave;
+    return 0;
+}
+
+/* The smallest step size projects the mean onto a set, and does not move it otherwise. */
+static p2p_status
+take_mean(p2pi_optimality *self, p2p_view x)
+{
+    p2p_status st;
+
+    p2p_vec_scale(self->sum, 1 / self->s->evidence.nodes);
+    st = p2p_problem_prox(self->problem, FLT_MIN, self->sum);
+    return st == P2P_OK ? evaluate(self, p2p_view_of(self->sum), x) : st;
+}
+
+/* ---- hops and rounds */
+
+static p2p_status
+apply(p2pi_optimality *self, size_t i, const payload *m, p2p_view x)
+{
+    state *s = self->s;
+
+    if (m->wave == PLAN && wins(self, &m->plan))
+        adopt(self, m->plan, self->node->near.peers[i]);
+    if (m->plan.made != s->plan.made || m->plan.leader != s->plan.leader)
+        return P2P_OK;
+    if (m->wave == PLAN && s->wave == PLAN && m->plan.parent == self->node->rank)
+        self->role[i] = CHILD;
+    else if (m->wave == POINT && s->wave == ITERATES && is_parent(self, i))
+        return evaluate(self, p2p_view_of(self->work), x);
+    else if (m->wave == s->wave && self->role[i] == AWAITED_CHILD) {
+        self->role[i] = CHILD;
+        p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
+        p2pi_evidence_add(&s->evidence, &m->evidence, p2p_view_of(self->sum));
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
+{
+    p2p_status st = P2P_OK;
+
+    for (size_t i = 0; i < 2 * self->node->near.degree && st == P2P_OK; i++) {
+        p2pi_packet **packet = &self->of[i / 2].kept[i % 2];
+        payload m;
+
+        if (*packet == NULL || (m = unpack(self, *packet)).sent > now)
+            continue;
+        if (m.sent == now)
+            st = apply(self, i / 2, &m, x);
+        p2pi_packet_release(self->node, packet);
+    }
+    return st;
+}
+
+p2p_status
+p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits)
+{
+    const uint64_t now = time_of(self, hop);
+    state *s = self->s;
+    const p2p_status st = apply_all(self, now, x);
+
+    s->hops++;
+    s->plan.delay -= s->plan.delay > 0;
+    if (st == P2P_OK && completes(self))
+        return s->wave == ITERATES ? take_mean(self, x) : conclude(self, now, bits);
+    if (s->wave == NO_WAVE)
+        lead(self, now, NAN, delay_of(self, bits));
+    else if (s->wave != PLAN && s->hops - s->copied > 4 * ((uint64_t)self->node->graph.diameter + 1))
+        lead(self, now, NAN, 0);
+    return st;
+}
+
+void
+p2pi_optimality_round(p2pi_optimality *self, p2p_view x)
+{
+    state *s = self->s;
+
+    if (s->wave != PLAN || s->plan.delay > 0 || is_ending(self))
+        return;
+    s->copied = s->hops;
+    s->evidence = (p2pi_evidence){ .nodes = 1 };
+    p2p_vec_copy(self->sum, x);
+    begin_sum(self, ITERATES);
+    completes(self);
+}
+
+int
+p2pi_optimality_awaits_return(const p2pi_optimality *self)
+{
+    return self != NULL && self->met_for == self->node->graph.changed_at &&
+           self->node->graph.reached < p2p_swarm_size(self->node->swarm) &&
+           self->node->now - self->met_for < self->node->values->return_timeout;
+}
+
+p2pi_verdict
+p2pi_optimality_verdict(const p2pi_optimality *self)
+{
+    p2p_end end = P2P_END_NONE;
+
+    if (self == NULL)
+        return (p2pi_verdict){ .bound = NAN, .value = NAN };
+    if (is_ending(self) && self->s->plan.delay == 0)
+        end = self->s->has_point ? P2P_END_TOLERANCE : P2P_END_STOPPED;
+    return (p2pi_verdict){ self->s->bound, (size_t)self->s->nodes, end,
+                           end == P2P_END_TOLERANCE ? self->s->plan.value : NAN, p2p_view_of(self->point) };
+}

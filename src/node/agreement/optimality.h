@@ -1,0 +1,55 @@
+/*
+ * Optimality checks: the swarm computes a bound on the error of its mean iterate (problem/bound.h). If the bound meets
+ * the tolerance, all nodes end after the same round, and this mean is their solution.
+ *
+ * A check runs beside the rounds, and no node waits for it. Its messages precede the vectors of a hop and take effect
+ * when that hop is closed, so a run does not depend on timing. A check has four waves:
+ *
+ *     PLAN       is flooded by a leader. The first sender becomes the parent of a node. The plan has the result of the
+ *                previous check, and the number of hops until all nodes copy their iterates, or end.
+ *     ITERATES   are added up the tree.
+ *     POINT      is their mean, and is sent down the tree.
+ *     GRADIENTS  at the point are added up the tree.
+ *
+ * A node without a plan makes one. So does a node whose check takes too long, because an edge has failed. The newest
+ * plan wins, and in a tie the lowest rank. Any node can falsify a sum, so a swarm with a robust aggregator has no checks.
+ */
+#ifndef P2PI_OPTIMALITY_H
+#define P2PI_OPTIMALITY_H
+
+#include "node/core/outbox.h"
+
+typedef struct p2pi_optimality p2pi_optimality;
+
+p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem);
+/** Release the packets. self may be NULL. */
+void p2pi_optimality_clear(p2pi_optimality *self);
+/** Forget the current check. self may be NULL. */
+void p2pi_optimality_reset(p2pi_optimality *self);
+/** The state for a checkpoint. */
+void *p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes);
+
+/** Call this before the first vector of a hop. `hop` counts from 0 in each round. */
+void p2pi_optimality_send(p2pi_optimality *self, size_t hop);
+/** Check a CHECK message, and keep it until its hop is closed. */
+p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message);
+/** A hop was closed. x: the iterate. bits: sent by the method so far. Errors of the problem. */
+p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
+/** A round is complete. */
+void p2pi_optimality_round(p2pi_optimality *self, p2p_view x);
+/** Returns 1 at the leader if only return-timeout keeps the run from ending. self may be NULL. */
+int p2pi_optimality_awaits_return(const p2pi_optimality *self);
+
+typedef struct {
+    double bound; /* of the last check that gave one, or NaN */
+    size_t nodes; /* whose data this bound includes */
+    /** P2P_END_TOLERANCE; P2P_END_STOPPED: the others have reached it without this node; P2P_END_NONE. */
+    p2p_end end;
+    double value;   /* P2P_END_TOLERANCE: f at the point; else NaN */
+    p2p_view point; /* P2P_END_TOLERANCE: the point of the bound */
+} p2pi_verdict;
+
+/** self may be NULL. */
+p2pi_verdict p2pi_optimality_verdict(const p2pi_optimality *self);
+
+#endif

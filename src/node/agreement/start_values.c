@@ -1,0 +1,198 @@
+#include "node/agreement/start_values.h"
+
+#include "node/byzantine/proposals.h"
+
+struct p2pi_start_values {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    uint32_t parent_session;               /* that has sent the last result */
+    p2pi_proposals *proposals;             /* used instead of the tree; NULL: the aggregator is the mean */
+    p2pi_welcome results;                  /* the current phase has the numbers of this node */
+    p2pi_numbers heard[P2PI_AGREE_PHASES]; /* maximum over the children that have reported */
+    size_t children, reports[P2PI_AGREE_PHASES];
+    unsigned char of[][P2PI_AGREE_PHASES]; /* the child has reported */
+};
+
+static int
+is_child(const p2pi_node_state *node, size_t i)
+{
+    return node->layout->parent[node->near.peers[i]] == node->rank;
+}
+
+p2pi_start_values *
+p2pi_start_values_new(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    p2pi_start_values *self = P2PI_COMPONENT(p2pi_start_values, node, .outbox = outbox);
+
+    for (size_t i = 0; self != NULL && i < node->near.degree; i++)
+        self->children += (size_t)is_child(node, i);
+    if (self != NULL && node->tolerated > 0 && (self->proposals = p2pi_proposals_new(node, outbox)) == NULL)
+        return NULL;
+    return self;
+}
+
+const p2pi_welcome *
+p2pi_start_values_results(const p2pi_start_values *self)
+{
+    return &self->results;
+}
+
+void
+p2pi_start_values_propose(p2pi_start_values *self, const p2pi_numbers *own)
+{
+    self->results.agreed[self->results.phases] = *own;
+}
+
+static void
+fold(p2pi_numbers *into, const p2pi_numbers *from)
+{
+    for (size_t i = 0; i < into->count; i++)
+        if (from->values[i] > into->values[i])
+            into->values[i] = from->values[i];
+}
+
+static void
+send_numbers(p2pi_start_values *self, size_t i, p2pi_kind kind, unsigned phase, const p2pi_numbers *numbers)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    p2pi_outbox_control(self->outbox, i, kind, 0, bytes, p2pi_agree_write(bytes, phase, numbers));
+}
+
+void
+p2pi_start_values_conclude(p2pi_start_values *self, const p2pi_numbers *result)
+{
+    const unsigned phase = self->results.phases++;
+
+    self->results.agreed[phase] = *result;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (is_child(self->node, i))
+            send_numbers(self, i, P2PI_AGREED, phase, result);
+}
+
+/* A parent that has restarted needs reports for the complete phases too. Their results give it the same maxima. */
+static void
+repeat_results(p2pi_start_values *self)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t i = p2pi_neighbour_of(node, node->layout->parent[node->rank]);
+
+    if (i == P2PI_NOBODY || node->sessions[i].number == self->parent_session)
+        return;
+    for (unsigned phase = 0; phase < self->results.phases; phase++)
+        send_numbers(self, i, P2PI_AGREE, phase, &self->results.agreed[phase]);
+}
+
+static p2p_status
+report_to_parent(p2pi_start_values *self, p2pi_numbers *total)
+{
+    const p2pi_node_state *node = self->node;
+    const unsigned phase = self->results.phases;
+    p2pi_numbers merged = self->results.agreed[phase], heard = self->heard[phase];
+
+    repeat_results(self);
+    if (merged.count == 0 || self->reports[phase] < self->children)
+        return P2P_OK;
+    if (self->children > 0) {
+        if (heard.count != merged.count)
+            return p2p_fail(P2P_EPROTO, "node %u: agreement of %zu numbers, but neighbours sent %zu", node->rank,
+                            merged.count, heard.count);
+        fold(&merged, &heard);
+    }
+    if (node->layout->parent[node->rank] == node->rank)
+        *total = merged;
+    else
+        send_numbers(self, p2pi_neighbour_of(node, node->layout->parent[node->rank]), P2PI_AGREE, phase, &merged);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_start_values_report(p2pi_start_values *self, p2pi_numbers *total)
+{
+    p2pi_numbers *numbers = &self->results.agreed[self->results.phases];
+
+    if (self->proposals == NULL)
+        return report_to_parent(self, total);
+    if (numbers->count > 0 && p2pi_proposals_advance(self->proposals, self->results.phases, numbers))
+        self->results.phases++;
+    return P2P_OK;
+}
+
+/* A child that reports for a complete phase has restarted or has missed the result. */
+static p2pi_change
+take_report(p2pi_start_values *self, size_t i, unsigned phase, const p2pi_numbers *numbers)
+{
+    if (phase < self->results.phases && (self->node->phase < P2PI_RUNNING || p2pi_takes_part(self->node, i)))
+        send_numbers(self, i, P2PI_AGREED, phase, &self->results.agreed[phase]);
+    if (phase < self->results.phases || self->of[i][phase])
+        return P2PI_NO_CHANGE;
+    self->of[i][phase] = 1;
+    if (self->reports[phase]++ == 0)
+        self->heard[phase] = *numbers;
+    else if (self->heard[phase].count == numbers->count)
+        fold(&self->heard[phase], numbers);
+    return self->node->phase == P2PI_AGREEING && phase == self->results.phases ? P2PI_ACCEPTED : P2PI_NO_CHANGE;
+}
+
+p2pi_change
+p2pi_start_values_take(p2pi_start_values *self, const p2pi_node_message *message)
+{
+    const p2pi_node_state *node = self->node;
+    const p2pi_header *h = &message->header;
+    p2pi_numbers numbers;
+    unsigned phase;
+
+    if ((h->kind == P2PI_PROPOSE) != (self->proposals != NULL))
+        return p2pi_because(P2PI_INVALID, "%s in a swarm with aggregator %s", p2pi_kind_name(h->kind),
+                            node->values->aggregator.s);
+    if (h->kind == P2PI_PROPOSE)
+        return p2pi_proposals_take(self->proposals, message);
+    if (p2pi_agree_read(message->payload, h->payload, &phase, &numbers) != P2P_OK)
+        return P2PI_INVALID;
+    if (p2pi_is_vacant(node, message->from))
+        return P2PI_NO_CHANGE; /* it joins when the rounds have begun */
+    if (h->kind == P2PI_AGREE ? !is_child(node, message->from) : h->sender != node->layout->parent[node->rank])
+        return p2pi_because(P2PI_INVALID, "%s from the wrong side of the tree", p2pi_kind_name(h->kind));
+    if (h->kind == P2PI_AGREE)
+        return take_report(self, message->from, phase, &numbers);
+    if (node->phase != P2PI_AGREEING || phase != self->results.phases || numbers.count == 0 ||
+        numbers.count != self->results.agreed[phase].count)
+        return P2PI_NO_CHANGE;
+    self->parent_session = h->session;
+    p2pi_start_values_conclude(self, &numbers);
+    return P2PI_NO_CHANGE;
+}
+
+/* ---- joining */
+
+int
+p2pi_start_values_welcome(p2pi_start_values *self, size_t i, const p2pi_welcome *welcome)
+{
+    if (self->proposals != NULL)
+        return p2pi_proposals_welcome(self->proposals, i, welcome);
+    self->results = *welcome;
+    return 1;
+}
+
+/* Step sizes follow from the largest L of the nodes that began. A node that joins may have a larger one. */
+p2p_status
+p2pi_start_values_join(p2pi_start_values *self, unsigned phase, const p2pi_numbers *own)
+{
+    p2pi_numbers *result = &self->results.agreed[phase];
+    const double *v = result->values;
+
+    if (self->proposals != NULL) {
+        *result = p2pi_proposals_result(self->proposals, phase, own);
+        self->results.phases = phase + 1;
+    }
+    if (result->count != own->count)
+        return p2p_fail(P2P_EPROTO, "node %u: a welcome with %zu numbers, expected %zu", self->node->rank,
+                        result->count, own->count);
+    if (phase == 0 && self->proposals == NULL && v[P2PI_AGREED_UNKNOWN] <= 0 &&
+        own->values[P2PI_AGREED_L] > 1.01 * v[P2PI_AGREED_L])
+        p2pi_node_log(self->node, 1,
+                      "the data of this node have L = %.3g, but the automatic step size was chosen for L = %.3g and "
+                      "may be too large; set step to choose it yourself",
+                      own->values[P2PI_AGREED_L], v[P2PI_AGREED_L]);
+    return P2P_OK;
+}

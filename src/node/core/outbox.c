@@ -1,0 +1,338 @@
+#include "node/core/outbox.h"
+
+#include "base/cursor.h"
+#include "node/core/zstd_payload.h"
+#include "wire/short_header.h"
+
+#include <stdio.h>
+#include <string.h>
+
+typedef struct {
+    p2pi_packet *packet;
+    int used; /* the packet was sent, so its bytes must not change */
+} storage;
+
+struct p2pi_outbox {
+    const p2pi_node_state *node;
+    p2pi_output totals;
+    uint32_t calm, stop;
+    int asked, packs;
+    int full_headers;  /* short headers are switched off */
+    uint32_t previous; /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
+    p2pi_zstd_payload *zstd;
+    storage *buffers;
+    size_t capacity_count;
+    struct {
+        int unreachable;
+        uint64_t bytes;
+    } of[];
+};
+
+p2pi_outbox *
+p2pi_outbox_new(const p2pi_node_state *node, int packs)
+{
+    return P2PI_COMPONENT(p2pi_outbox, node, .stop = P2PI_NEVER, .previous = P2PI_NEVER, .packs = packs);
+}
+
+void
+p2pi_outbox_free(p2pi_outbox *self)
+{
+    if (self == NULL)
+        return;
+    p2pi_outbox_clear(self);
+    p2pi_zstd_payload_destroy(&self->zstd);
+}
+
+void
+p2pi_outbox_use_full_headers(p2pi_outbox *self)
+{
+    self->full_headers = 1;
+}
+
+void
+p2pi_outbox_vote(p2pi_outbox *self, uint32_t calm, uint32_t stop, int asked)
+{
+    self->calm = calm;
+    self->stop = stop;
+    self->asked = asked;
+}
+
+p2pi_output
+p2pi_outbox_totals(const p2pi_outbox *self)
+{
+    return self->totals;
+}
+
+uint64_t
+p2pi_outbox_bytes_to(const p2pi_outbox *self, size_t i)
+{
+    return self->of[i].bytes;
+}
+
+/* ---- packets */
+
+p2pi_header
+p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size_t len)
+{
+    return (p2pi_header){ .kind = kind,
+                          .type = self->node->type,
+                          .flags = self->asked ? P2PI_FLAG_ASKED : 0,
+                          .fingerprint = self->node->fingerprint,
+                          .sender = self->node->rank,
+                          .session = self->node->session,
+                          .round = round,
+                          .sequence = self->totals.sequence,
+                          .dim = self->node->dim,
+                          .payload = len,
+                          .calm = self->calm,
+                          .stop = self->stop };
+}
+
+p2pi_packet *
+p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload)
+{
+    p2pi_packet *packet = self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + header->payload);
+
+    if (packet == NULL) {
+        p2pi_node_log(self->node, 0, "no memory for a message of %zu bytes", header->payload);
+        return NULL;
+    }
+    p2pi_header_write(header, packet->bytes);
+    if (payload != NULL)
+        memcpy(packet->bytes + P2PI_HEADER_BYTES, payload, header->payload);
+    return packet;
+}
+
+int
+p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet)
+{
+    if (packet == NULL || !self->node->link->vt->send(self->node->link, i, packet))
+        return 0;
+    self->totals.bytes += packet->len;
+    self->of[i].bytes += packet->len;
+    return 1;
+}
+
+int
+p2pi_outbox_send(p2pi_outbox *self, size_t i, p2pi_packet *packet)
+{
+    const int sent = p2pi_outbox_share(self, i, packet);
+
+    p2pi_packet_release(self->node, &packet);
+    return sent;
+}
+
+/* ---- control messages */
+
+int
+p2pi_outbox_control(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const void *payload, size_t len)
+{
+    const p2pi_header h = p2pi_outbox_header(self, kind, round, len);
+
+    return p2pi_outbox_send(self, i, p2pi_outbox_packet(self, &h, payload));
+}
+
+void
+p2pi_outbox_flood(p2pi_outbox *self, size_t except, p2pi_kind kind, const void *payload, size_t len)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (i != except && p2pi_takes_part(self->node, i))
+            p2pi_outbox_control(self, i, kind, self->node->round, payload, len);
+}
+
+void
+p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t len)
+{
+    const p2pi_header h = p2pi_outbox_header(self, kind, self->node->round, len);
+    p2pi_packet *packet = p2pi_outbox_packet(self, &h, payload);
+
+    if (packet != NULL)
+        self->node->link->vt->answer(self->node->link, packet);
+    p2pi_packet_release(self->node, &packet);
+}
+
+void
+p2pi_outbox_notice(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason)
+{
+    p2pi_notice notice = { .session = self->node->sessions[i].number };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    p2pi_header h;
+
+    snprintf(notice.reason, sizeof notice.reason, "%s", reason);
+    h = p2pi_outbox_header(self, kind, round, p2pi_notice_write(bytes, &notice));
+    h.slot = self->node->edges[i].attempt;
+    p2pi_outbox_send(self, i, p2pi_outbox_packet(self, &h, bytes));
+}
+
+p2pi_packet *
+p2pi_outbox_state(p2pi_outbox *self, size_t i, size_t len)
+{
+    p2pi_header h = p2pi_outbox_header(self, P2PI_STATE, self->node->round, P2PI_SESSION_BYTES + len);
+    p2pi_packet *packet;
+
+    h.slot = self->node->edges[i].attempt;
+    h.stage = self->node->edges[i].standing == P2PI_LIVE;
+    self->previous = P2PI_NEVER;
+    if ((packet = p2pi_outbox_packet(self, &h, NULL)) != NULL) {
+        p2pi_writer w = p2pi_writer_of(packet->bytes + P2PI_HEADER_BYTES, P2PI_SESSION_BYTES);
+
+        p2pi_write_uint(&w, self->node->sessions[i].number, P2PI_SESSION_BYTES);
+    }
+    return packet;
+}
+
+void
+p2pi_outbox_count_state(p2pi_outbox *self)
+{
+    self->totals.sequence++;
+}
+
+/* ---- vectors */
+
+p2p_status
+p2pi_outbox_reserve(p2pi_outbox *self, size_t buffers)
+{
+    p2pi_outbox_clear(self);
+    self->buffers = p2pi_arena_array(self->node->arena, buffers, sizeof *self->buffers);
+    self->capacity_count = self->buffers != NULL ? buffers : 0;
+    return self->buffers != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+uint8_t *
+p2pi_outbox_buffer(void *user, size_t place, size_t len)
+{
+    p2pi_outbox *self = user;
+    storage *r = &self->buffers[place];
+
+    if (r->used || len == 0)
+        p2pi_packet_release(self->node, &r->packet);
+    if (r->packet == NULL && len > 0)
+        *r = (storage){ self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + len), 0 };
+    return r->packet != NULL ? r->packet->bytes + P2PI_HEADER_BYTES : NULL;
+}
+
+void
+p2pi_outbox_clear(p2pi_outbox *self)
+{
+    for (size_t i = 0; i < self->capacity_count; i++)
+        p2pi_packet_release(self->node, &self->buffers[i].packet);
+}
+
+/* Returns the space that the message fills, or NULL. */
+static storage *
+capacity_of(const p2pi_outbox *self, p2pi_message message)
+{
+    for (size_t i = 0; i < self->capacity_count; i++) {
+        const p2pi_packet *packet = self->buffers[i].packet;
+
+        if (packet != NULL && message.bytes == packet->bytes + P2PI_HEADER_BYTES)
+            return message.len == packet->len - P2PI_HEADER_BYTES ? &self->buffers[i] : NULL;
+    }
+    return NULL;
+}
+
+static int
+is_short(const p2pi_outbox *self, const p2pi_header *h)
+{
+    return !self->full_headers && p2pi_short_header_fits(h, self->previous);
+}
+
+static p2pi_packet *
+vector_packet(p2pi_outbox *self, const p2pi_header *h, const uint8_t *payload)
+{
+    uint8_t header[P2PI_SHORT_HEADER_MAX];
+    p2pi_packet *packet;
+    size_t len;
+
+    if (!is_short(self, h))
+        return p2pi_outbox_packet(self, h, payload);
+    len = p2pi_short_header_write(h, header);
+    if ((packet = self->node->link->vt->packet(self->node->link, len + h->payload)) == NULL)
+        return NULL;
+    memcpy(packet->bytes, header, len);
+    if (h->payload > 0)
+        memcpy(packet->bytes + len, payload, h->payload);
+    return packet;
+}
+
+/* Get the packet that the receivers of a message share. *made is set to it unless it is a reused buffer. */
+static p2pi_packet *
+common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packet **made)
+{
+    storage *r = capacity_of(self, message);
+    const uint8_t *packed = NULL;
+    const size_t len = self->packs ? p2pi_zstd_payload_pack(&self->zstd, message.bytes, message.len, &packed) : 0;
+
+    h.payload = len > 0 ? len : message.len;
+    if (len > 0) {
+        h.flags |= P2PI_FLAG_ZSTD;
+        self->totals.saved += message.len - len;
+    } else if (r != NULL && !is_short(self, &h)) {
+        p2pi_header_write(&h, r->packet->bytes);
+        r->used = 1;
+        return r->packet;
+    }
+    return *made = vector_packet(self, &h, len > 0 ? packed : message.bytes);
+}
+
+typedef enum { COMMON, INDIVIDUAL, EMPTY } audience;
+
+static audience
+audience_of(const p2pi_task *task, size_t i)
+{
+    if (task->each == NULL || (task->each[i].bytes == task->message.bytes && task->each[i].len == task->message.len))
+        return COMMON;
+    return task->each[i].len > 0 ? INDIVIDUAL : EMPTY;
+}
+
+static p2p_status
+send_to(p2pi_outbox *self, audience whom, const p2pi_task *task, p2pi_header h)
+{
+    p2pi_packet *packet = NULL, *made = NULL;
+
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        if (!p2pi_takes_part(self->node, i) || audience_of(task, i) != whom)
+            continue;
+        if (whom == COMMON && packet == NULL)
+            packet = common_packet(self, h, task->message, &made);
+        else if (whom == INDIVIDUAL || packet == NULL) {
+            p2pi_packet_release(self->node, &made);
+            h.payload = task->each[i].len;
+            h.doublings = (uint8_t)task->each[i].doublings;
+            packet = made = vector_packet(self, &h, task->each[i].bytes);
+        }
+        if (packet == NULL)
+            return p2p_fail(P2P_ENOMEM, "node %u: no memory for a message of %zu bytes", h.sender, h.payload);
+        self->of[i].unreachable = !p2pi_outbox_share(self, i, packet);
+    }
+    p2pi_packet_release(self->node, &made);
+    return P2P_OK;
+}
+
+/* Empty messages are sent, too, because every edge needs the round number and the votes. */
+p2p_status
+p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task, p2pi_header *header)
+{
+    p2p_status st = P2P_OK;
+
+    *header = p2pi_outbox_header(self, P2PI_DATA, self->node->round, task->message.len);
+    header->stage = (uint8_t)task->hop;
+    header->doublings = (uint8_t)task->message.doublings;
+    header->slot = (uint16_t)task->number;
+    self->totals.sequence++;
+    for (audience whom = COMMON; st == P2P_OK && whom <= (task->each != NULL ? EMPTY : COMMON); whom++)
+        st = send_to(self, whom, task, *header);
+    self->previous = header->round;
+    return st;
+}
+
+size_t
+p2pi_outbox_unreachable(p2pi_outbox *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->of[i].unreachable) {
+            self->of[i].unreachable = 0;
+            return i;
+        }
+    return P2PI_NOBODY;
+}

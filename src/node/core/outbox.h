@@ -1,0 +1,63 @@
+/* Builds and sends the messages of a node. Functions that return an int return 0 if the message could not be sent. */
+#ifndef P2PI_OUTBOX_H
+#define P2PI_OUTBOX_H
+
+#include "engine/engine.h"
+#include "node/core/node_state.h"
+
+typedef struct p2pi_outbox p2pi_outbox;
+
+/** packs: compress vectors by zstd if that makes them shorter. */
+p2pi_outbox *p2pi_outbox_new(const p2pi_node_state *node, int packs);
+void p2pi_outbox_free(p2pi_outbox *self);
+
+/** Send no short headers, because the link reads and changes the messages. */
+void p2pi_outbox_use_full_headers(p2pi_outbox *self);
+/** Set the votes on the end of the run (termination.h) for all further headers. asked: P2PI_FLAG_ASKED. */
+void p2pi_outbox_vote(p2pi_outbox *self, uint32_t calm, uint32_t stop, int asked);
+
+p2pi_header p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size_t len);
+/** Make a packet. payload NULL: the caller writes it. Returns NULL without memory, and logs that. */
+p2pi_packet *p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
+/** Send a packet, which may be NULL. The caller can send it again. */
+int p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet);
+/** Send and release a packet, which may be NULL. */
+int p2pi_outbox_send(p2pi_outbox *self, size_t i, p2pi_packet *packet);
+
+int p2pi_outbox_control(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const void *payload, size_t len);
+/** Send to all neighbours that take part, except one or P2PI_NOBODY. */
+void p2pi_outbox_flood(p2pi_outbox *self, size_t except, p2pi_kind kind, const void *payload, size_t len);
+/** Reply to the packet that is being received. Its sender need not be a neighbour. */
+void p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t len);
+/** Send a LATE or an OFFER of the current attempt. */
+void p2pi_outbox_notice(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason);
+
+/** Offset of the state in a STATE packet. */
+enum { P2PI_STATE_AT = P2PI_HEADER_BYTES + P2PI_SESSION_BYTES };
+/** Make a STATE packet with space for len bytes of state, or return NULL. */
+p2pi_packet *p2pi_outbox_state(p2pi_outbox *self, size_t i, size_t len);
+
+/** Allow this number of buffers. P2P_ENOMEM. */
+p2p_status p2pi_outbox_reserve(p2pi_outbox *self, size_t buffers);
+/** Get a space: a buffer from which a message of exactly len bytes is sent without a copy. `user` is the outbox. */
+p2pi_place_fn p2pi_outbox_buffer;
+/** Return these buffers to the link. */
+void p2pi_outbox_clear(p2pi_outbox *self);
+
+/** Send the vector of a P2PI_TASK_SEND to all neighbours that take part. *header is set to its header. P2P_ENOMEM. */
+p2p_status p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task, p2pi_header *header);
+/** Returns each neighbour once to which a vector could not be sent, then P2PI_NOBODY. */
+size_t p2pi_outbox_unreachable(p2pi_outbox *self);
+/** Use up a sequence number for a state that was sent to all neighbours, so that they notice its loss. */
+void p2pi_outbox_count_state(p2pi_outbox *self);
+
+typedef struct {
+    uint64_t sequence; /* of the next vector */
+    uint64_t bytes;    /* headers included */
+    uint64_t saved;    /* bytes that packing has saved */
+} p2pi_output;
+
+p2pi_output p2pi_outbox_totals(const p2pi_outbox *self);
+uint64_t p2pi_outbox_bytes_to(const p2pi_outbox *self, size_t i);
+
+#endif

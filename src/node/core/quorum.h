@@ -1,0 +1,35 @@
+/*
+ * Rules for all messages if the aggregator tolerates f Byzantine nodes (p2popt-swarm(5), CONTROL MESSAGES):
+ *
+ *   - A claim that concerns more than its sender counts only if f + 1 members make it.
+ *   - A node waits only for a limited time if at most f neighbours are missing. stalls.h has this rule for the rounds.
+ *
+ * Here f is p2pi_doubted(node). With f = 0, one message suffices, and these rules end no wait.
+ */
+#ifndef P2PI_QUORUM_H
+#define P2PI_QUORUM_H
+
+#include "node/core/node_state.h"
+
+/** The largest value that f + 1 of the values reach; -INFINITY if there are too few. The values are reordered. */
+double p2pi_quorum_value(const p2pi_node_state *node, double *values, size_t count);
+
+/** Log that a claim of a neighbour is ignored, once for each kind of message. The text is a noun phrase. */
+void p2pi_quorum_ignore(const p2pi_node_state *node, size_t i, p2pi_kind kind, const char *format, ...)
+    P2P_PRINTF(4, 5);
+/** Log once that a neighbour has held up a hop for `seconds`. */
+void p2pi_quorum_delayed(const p2pi_node_state *node, size_t i, double seconds);
+
+/**
+ * Before the rounds: returns 1 if the node must continue to wait for `missing` neighbours. Call this at each tick.
+ *
+ * @param since the start of the wait. The function moves it while none or more than f are missing.
+ */
+int p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since);
+
+/** Returns 1 if the swarm begins without the neighbour, because it has no key, has ended or is quarantined. */
+int p2pi_quorum_excuses(const p2pi_node_state *node, size_t i);
+/** Returns 1 if the neighbour is not excused, and its handshake is complete. With f = 0, all handshakes are needed. */
+int p2pi_quorum_includes(const p2pi_node_state *node, size_t i);
+
+#endif

@@ -1,0 +1,21 @@
+/* The record of all nodes that were unreachable at some time of a run. */
+#ifndef P2PI_ABSENCES_H
+#define P2PI_ABSENCES_H
+
+#include "node/core/node_state.h"
+
+/** Set all members to 0 at the start, and free `list` at the end. */
+typedef struct {
+    p2p_absence *list; /* in ascending order of rank */
+    size_t count, capacity;
+    int joining;
+} p2pi_absences;
+
+/** The node joins a running swarm. Until it has an edge, it is absent itself, and the other nodes are not. */
+void p2pi_absences_join(p2pi_absences *self, const p2pi_node_state *node);
+/** The graph has changed. reached: by rank, not 0 for the reachable nodes. */
+void p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uint32_t *reached);
+/** The list for a report. */
+const p2p_absence *p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node);
+
+#endif

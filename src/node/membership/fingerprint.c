@@ -1,0 +1,178 @@
+#include "node/membership/fingerprint.h"
+
+#include "base/fail.h"
+#include "base/spec.h"
+#include "base/text.h"
+#include "compress/layered_spec.h"
+#include "data/dataset.h"
+#include "problem/problems.h"
+#include "swarm/catalogue.h"
+#include "swarm/granularity.h"
+
+#include <string.h>
+
+/* A compressor must be opened to get its canonical spec. */
+static p2p_status
+add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
+{
+    p2p_shape shape = { node->dim, node->type, p2p_swarm_size(node->swarm) };
+    char given[P2PI_SPEC_MAX];
+    p2p_compressor *compressor;
+    p2p_status st;
+
+    if (problem == NULL)
+        return p2pi_hello_add(hello, "compressor", "%s", node->values->compressor.s);
+    if ((st = p2pi_granular_compressor(node->values, problem, given)) != P2P_OK)
+        return p2pi_swarm_blame(node->swarm, "layer", st);
+    if (strcmp(given, P2P_COMPRESSOR_AUTO) == 0)
+        return p2pi_hello_add(hello, "compressor", "%s", node->values->compressor.s);
+    if (node->dim > UINT32_MAX) /* only the chunks of such a vector have compressors */
+        return p2pi_hello_add(hello, "compressor", "%s", given);
+    st = p2pi_compressor_layered(&compressor, given, &shape, (p2pi_layers){ problem->layers, problem->layer_count });
+    if (st != P2P_OK)
+        return p2pi_swarm_blame(node->swarm, "compressor", st);
+    st = p2pi_hello_add(hello, "compressor", "%s", p2p_compressor_spec(compressor));
+    p2p_compressor_destroy(&compressor);
+    return st;
+}
+
+static p2p_status
+add_spec(p2pi_hello *hello, const p2pi_node_state *node, p2p_family family, const char *spec)
+{
+    char text[P2PI_FIELD_VALUE_MAX + 2];
+    p2p_status st = p2pi_catalogue_canonical(family, spec, text, sizeof text);
+
+    if (st != P2P_OK)
+        return p2pi_swarm_blame(node->swarm, p2p_family_name(family), st);
+    return p2pi_hello_add(hello, p2p_family_name(family), "%s", text);
+}
+
+/* The formats of the layers decide those of the messages. */
+static p2p_status
+add_type(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *problem)
+{
+    size_t f16 = 0, bf16 = 0;
+
+    for (size_t i = 0; problem != NULL && i < problem->layer_count; i++) {
+        f16 += (problem->layers[i].flags & P2P_LAYER_F16) != 0;
+        bf16 += (problem->layers[i].flags & P2P_LAYER_BF16) != 0;
+    }
+    if (f16 + bf16 == 0)
+        return p2pi_hello_add(hello, "dtype", "%s", p2p_dtype_name(node->type));
+    return p2pi_hello_add(hello, "dtype", "%s with %zu layers of f16 and %zu of bf16", p2p_dtype_name(node->type),
+                          f16, bf16);
+}
+
+static p2p_status
+add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *problem)
+{
+    p2p_status st = problem != NULL ? p2pi_hello_add(hello, "problem", "%s", p2p_problem_spec(problem))
+                                    : add_spec(hello, node, P2P_FAMILY_PROBLEM, node->values->problem.s);
+
+    if (st != P2P_OK || (st = add_type(hello, node, problem)) != P2P_OK)
+        return st;
+    return problem != NULL ? p2pi_hello_add(hello, "dimension", "%zu", node->dim)
+                           : p2pi_hello_add(hello, "dimension", "from the columns of all sites");
+}
+
+/* A refusal names the first of these settings that differs. */
+static p2p_status
+add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
+{
+    const p2pi_description *v = node->values;
+    const p2p_topology *t = node->layout->topology;
+    const char *topology = strncmp(v->topology.s, "file:", 5) == 0 ? "file" : v->topology.s;
+    const char *mixing = strncmp(v->mixing.s, "file:", 5) == 0 ? "file" : v->mixing.s;
+    p2p_status st;
+
+    if ((st = p2pi_hello_add(hello, "name", "%s", v->name.s)) != P2P_OK ||
+        (st = add_spec(hello, node, P2P_FAMILY_METHOD, v->method.s)) != P2P_OK ||
+        (st = add_compressor(hello, node, problem)) != P2P_OK ||
+        (st = add_spec(hello, node, P2P_FAMILY_AGGREGATOR, v->aggregator.s)) != P2P_OK ||
+        (st = add_problem(hello, node, problem)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "topology", "%s mixed by %s, %zu nodes, %zu edges, hash %016llx", topology,
+                             mixing, p2p_topology_size(t), p2p_topology_edges(t),
+                             (unsigned long long)node->layout->hash)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "shard", "%s", v->shard.s)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "batch", "%lld%s", (long long)v->batch, v->shuffle ? " shuffled" : "")) !=
+            P2P_OK ||
+        (st = p2pi_hello_add(hello, "seed", "%lld", (long long)v->seed)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "draws", "%s", node->layout->draws)) != P2P_OK)
+        return st;
+    if (v->state != 0 && (st = p2pi_hello_add(hello, "state", "%s", p2p_swarm_get(node->swarm, "state"))) != P2P_OK)
+        return st;
+    if (strcmp(v->channel.s, "none") != 0 && (st = add_spec(hello, node, P2P_FAMILY_CHANNEL, v->channel.s)) != P2P_OK)
+        return st;
+    return v->part != P2P_AUTO_INT ? p2pi_hello_add(hello, "part", "%lld", (long long)v->part) : P2P_OK;
+}
+
+/*
+ * The spec of a built-in problem determines its layers. Those of a program must be compared, and so must
+ * P2P_PROBLEM_UPDATES, which changes the windows.
+ */
+static p2p_status
+add_layers(p2pi_hello *hello, const p2p_problem *problem)
+{
+    const unsigned long long prime = 0x100000001b3; /* of the FNV hash */
+    unsigned long long hash = 0;
+
+    if (problem == NULL || p2pi_problem_is_built_in(problem))
+        return P2P_OK;
+    for (size_t i = 0; i < problem->layer_count; i++)
+        hash = ((hash ^ problem->layers[i].rows) * prime ^ problem->layers[i].cols) * prime;
+    return p2pi_hello_add(hello, "model", "%zu layers%s, hash of their shapes %016llx", problem->layer_count,
+                          p2p_problem_flags(problem) & P2P_PROBLEM_UPDATES ? " updated in place" : "", hash);
+}
+
+/* Settings that may differ when a run resumes. */
+static p2p_status
+add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2p_data *data)
+{
+    char tolerance[32];
+    p2p_status st;
+
+    p2pi_text_real(tolerance, sizeof tolerance, v->tolerance);
+    if (data != NULL && data->whole->digest != 0 &&
+        (st = p2pi_hello_add(hello, "data", "digest %016llx", (unsigned long long)data->whole->digest)) != P2P_OK)
+        return st;
+    if ((st = p2pi_hello_add(hello, "rounds", "%lld", (long long)v->rounds)) != P2P_OK)
+        return st;
+    if (!v->search && (st = p2pi_hello_add(hello, "search", "no")) != P2P_OK)
+        return st;
+    if (v->digest_every > 0 &&
+        (st = p2pi_hello_add(hello, "digest-every", "%lld", (long long)v->digest_every)) != P2P_OK)
+        return st;
+    return p2pi_hello_add(hello, "tolerance", "%s", tolerance);
+}
+
+/* Sites that do not pool their columns must have the same names in the same order. */
+static p2p_status
+add_columns(p2pi_settings *out, const p2pi_node_state *node, const p2p_data *data)
+{
+    const char **names;
+
+    if (data == NULL || !data->own || data->schema.label.name == NULL)
+        return p2pi_hello_close(&out->hello, NULL, 0);
+    if ((out->columns = names = p2pi_arena_array(node->arena, data->schema.column_count + 1, sizeof *names)) == NULL)
+        return P2P_ENOMEM;
+    names[0] = data->schema.label.name;
+    for (size_t i = 0; i < data->schema.column_count; i++)
+        names[i + 1] = data->schema.columns[i].name;
+    return p2pi_hello_close(&out->hello, names, data->schema.column_count + 1);
+}
+
+p2p_status
+p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem, const p2p_data *data)
+{
+    p2p_status st;
+
+    memset(out, 0, sizeof *out);
+    if ((st = add_fixed(&out->hello, node, problem)) != P2P_OK)
+        return st;
+    out->kinship = p2pi_hello_fingerprint(&out->hello);
+    if ((st = add_layers(&out->hello, problem)) != P2P_OK ||
+        (st = add_changeable(&out->hello, node->values, data)) != P2P_OK)
+        return st;
+    out->fingerprint = p2pi_hello_fingerprint(&out->hello);
+    return add_columns(out, node, problem != NULL ? problem->data : NULL);
+}

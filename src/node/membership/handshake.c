@@ -1,0 +1,255 @@
+#include "node/membership/handshake.h"
+
+#include "base/text.h"
+#include "node/core/quorum.h"
+#include "transport/endpoint.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+static const double retry = 1;     /* seconds between two hellos */
+static const double suspicion = 4; /* seconds without a connection until a warning; a power of two */
+
+struct p2pi_handshake {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    const uint8_t *hello;
+    size_t hello_len;
+    const char *const *columns;
+    double alive_at;    /* time of the last sign of life of this node */
+    double patience;    /* seconds after the start at which the missing neighbours are logged next */
+    double waits_since; /* for p2pi_quorum_waits; NaN: the node has not started */
+    p2pi_session of[];
+};
+
+p2pi_handshake *
+p2pi_handshake_new(p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_hello *hello, const char *const *columns)
+{
+    uint8_t *copy = p2pi_arena_take(node->arena, hello->len);
+    p2pi_handshake *self =
+        P2PI_COMPONENT(p2pi_handshake, node, .outbox = outbox, .columns = columns, .patience = 1, .waits_since = NAN);
+
+    if (self == NULL || copy == NULL)
+        return NULL;
+    self->hello = memcpy(copy, hello->bytes, hello->len);
+    self->hello_len = hello->len;
+    for (size_t i = 0; i < node->near.degree; i++)
+        self->of[i].hello_at = -INFINITY;
+    node->sessions = self->of;
+    return self;
+}
+
+int
+p2pi_handshake_met(const p2pi_handshake *self, size_t i)
+{
+    return self->of[i].greeted && self->of[i].welcomed;
+}
+
+/* ---- hellos of this node */
+
+void
+p2pi_handshake_greet(p2pi_handshake *self, size_t i)
+{
+    p2pi_session *h = &self->of[i];
+
+    if (h->welcomed || h->refused || self->node->now - h->hello_at < retry)
+        return;
+    if (p2pi_outbox_control(self->outbox, i, P2PI_HELLO, 0, self->hello, self->hello_len))
+        h->hello_at = self->node->now;
+}
+
+void
+p2pi_handshake_greet_again(p2pi_handshake *self, size_t i)
+{
+    self->of[i].welcomed = 0;
+    p2pi_handshake_greet(self, i);
+}
+
+void
+p2pi_handshake_connection(p2pi_handshake *self, size_t i, p2pi_link_event event)
+{
+    if (event == P2PI_LINK_UP) {
+        self->of[i].refused = 0;
+        p2pi_handshake_greet(self, i);
+    } else if (event == P2PI_LINK_REPLACED)
+        self->of[i] = (p2pi_session){ .hello_at = -INFINITY };
+}
+
+p2pi_change
+p2pi_handshake_welcome(p2pi_handshake *self, const p2pi_node_message *message, p2pi_welcome *out)
+{
+    p2pi_session *h = &self->of[message->from];
+
+    if (p2pi_welcome_read(message->payload, message->header.payload, out) != P2P_OK)
+        return P2PI_INVALID;
+    if (out->session != self->node->session)
+        return P2PI_NO_CHANGE;
+    /* The welcome of another session counts when the hello of that session arrives. */
+    h->welcomer = message->header.session;
+    if (h->number != 0 && h->number != h->welcomer)
+        return P2PI_NO_CHANGE;
+    h->welcomed = 1;
+    return P2PI_ACCEPTED;
+}
+
+p2p_status
+p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running)
+{
+    const p2pi_node_state *node = self->node;
+    const uint32_t rank = node->near.peers[i];
+    const char *endpoint = p2p_swarm_endpoint(node->swarm, rank), *why = node->edges[i].why;
+    size_t refusals = 0;
+    int all = 1;
+
+    if (!self->of[i].refused)
+        p2pi_node_log(node, 1, "node %u refuses this node: %s", rank, why);
+    self->of[i].refused = 1;
+    for (size_t k = 0; k < node->near.degree; k++) {
+        all = all && (self->of[k].refused || p2pi_is_vacant(node, k));
+        refusals += self->of[k].refused;
+    }
+    if (node->phase != P2PI_OPENING || !(all || (running && refusals > p2pi_doubted(node))))
+        return P2P_OK;
+    return p2p_fail(P2P_EREFUSED, "node %u: refused by node %u%s%s%s: %s", node->rank, rank, endpoint ? " (" : "",
+                    endpoint ? endpoint : "", endpoint ? ")" : "", why);
+}
+
+/* ---- hellos of other nodes */
+
+static void
+refuse(p2pi_handshake *self, uint32_t session)
+{
+    p2pi_notice notice = { .session = session, .end = self->node->phase == P2PI_RUNNING };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    snprintf(notice.reason, sizeof notice.reason, "%s", p2p_last_error());
+    p2pi_outbox_reply(self->outbox, P2PI_REFUSE, bytes, p2pi_notice_write(bytes, &notice));
+}
+
+p2p_status
+p2pi_handshake_check(p2pi_handshake *self, const p2pi_node_message *hello)
+{
+    char us[16], them[16];
+    p2p_status st;
+
+    snprintf(us, sizeof us, "node %u", self->node->rank);
+    snprintf(them, sizeof them, "node %u", hello->header.sender);
+    st = p2pi_hello_compare(self->hello, self->hello_len, self->columns, us, hello->payload, hello->header.payload,
+                            them);
+    if (st == P2P_OK && hello->from == P2PI_NOBODY)
+        st = p2p_fail(P2P_EREFUSED, "%s is not a neighbour of %s", them, us);
+    if (st == P2P_EREFUSED)
+        refuse(self, hello->header.session);
+    return st;
+}
+
+/*
+ * A known session may repeat its hello during the rounds because it has received the hello of a second start of this
+ * node, on another machine. The neighbour uses the last hello, so this node sends its own again.
+ */
+void
+p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, const p2pi_welcome *agreed)
+{
+    const size_t i = hello->from;
+    p2pi_session *h = &self->of[i];
+    p2pi_welcome welcome = *agreed;
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    welcome.session = hello->header.session;
+    if (welcome.session != h->number) {
+        *h = (p2pi_session){ welcome.session, h->welcomer, -INFINITY, .welcomed = h->welcomer == welcome.session };
+        p2pi_handshake_greet(self, i);
+    } else if (self->node->phase == P2PI_RUNNING)
+        p2pi_handshake_greet_again(self, i);
+    h->greeted = 1;
+    p2pi_outbox_control(self->outbox, i, P2PI_WELCOME, self->node->round, bytes, p2pi_welcome_write(bytes, &welcome));
+}
+
+/* ---- waiting */
+
+static size_t
+count_missing(const p2pi_handshake *self)
+{
+    size_t missing = 0;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        missing += !p2pi_quorum_excuses(self->node, i) && !p2pi_handshake_met(self, i);
+    return missing;
+}
+
+int
+p2pi_handshake_complete(p2pi_handshake *self)
+{
+    if (isnan(self->waits_since))
+        self->waits_since = self->node->now;
+    return !p2pi_quorum_waits(self->node, count_missing(self), &self->waits_since);
+}
+
+static void
+list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const char *endpoint = p2p_swarm_endpoint(node->swarm, node->near.peers[i]), *why = node->edges[i].why;
+
+        if (!p2pi_is_vacant(node, i) && !p2pi_handshake_met(self, i))
+            p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u%s%s: %s", text[0] ? "; " : "", node->near.peers[i],
+                             endpoint ? " at " : "", endpoint ? endpoint : "", why[0] ? why : "no answer");
+    }
+    if (text[0] == '\0')
+        p2pi_text_append(text, P2PI_WHY_ALL, "the columns of other sites");
+}
+
+/* A neighbour that has completed all its handshakes has begun the agreement, in which silence counts as a failure. */
+static void
+send_alive(p2pi_handshake *self)
+{
+    self->alive_at = self->node->now;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (p2pi_handshake_met(self, i))
+            p2pi_outbox_control(self->outbox, i, P2PI_ALIVE, 0, NULL, 0);
+}
+
+/* A node cannot distinguish a neighbour that has not started from one that it cannot reach in either direction. */
+static void
+warn_of_nat(const p2pi_handshake *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const char *endpoint = p2p_swarm_endpoint(node->swarm, node->near.peers[i]);
+
+        if (endpoint != NULL && !p2pi_endpoint_is_local(endpoint) && !p2pi_is_vacant(node, i) &&
+            !self->of[i].greeted && self->of[i].hello_at == -INFINITY && node->edges[i].why[0] == '\0')
+            p2pi_node_log(node, 1,
+                          "node %u at %s has not started, or it and this node are both behind NAT or a firewall: "
+                          "one of two neighbours must accept connections",
+                          node->near.peers[i], endpoint);
+    }
+}
+
+p2p_status
+p2pi_handshake_wait(p2pi_handshake *self, double started)
+{
+    const p2pi_node_state *node = self->node;
+    const double waited = node->now - started;
+    const double timeout =
+        node->tolerated == 0 || count_missing(self) > p2pi_doubted(node) ? node->values->connect_timeout : INFINITY;
+    char missing[P2PI_WHY_ALL] = "";
+
+    if (node->now - fmax(self->alive_at, started) >= fmin(node->values->round_timeout / 4, 1))
+        send_alive(self);
+    if (waited <= timeout && waited < self->patience)
+        return P2P_OK;
+    list_missing(self, missing);
+    if (waited > timeout)
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: the swarm is not complete after %g s: %s", node->rank, timeout,
+                        missing);
+    p2pi_node_log(node, 2, "waiting for %s", missing);
+    if (self->patience == suspicion)
+        warn_of_nat(self);
+    self->patience *= 2;
+    return P2P_OK;
+}

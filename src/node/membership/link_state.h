@@ -1,0 +1,36 @@
+/*
+ * Floods link-state updates: a node that loses or restores an edge informs its neighbours, and each node forwards the
+ * updates that are new to it. An update counts if it comes from an end of its edge, or from f + 1 neighbours.
+ */
+#ifndef P2PI_LINK_STATE_H
+#define P2PI_LINK_STATE_H
+
+#include "node/core/outbox.h"
+#include "node/membership/absences.h"
+
+typedef struct p2pi_link_state p2pi_link_state;
+
+/** The component keeps *graph up to date. */
+p2pi_link_state *p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_connectivity *graph);
+void p2pi_link_state_free(p2pi_link_state *self);
+
+/** The record of unreachable nodes, which the component keeps up to date. */
+p2pi_absences *p2pi_link_state_absences(p2pi_link_state *self);
+
+/** Report that the edge to a neighbour is up or down. */
+void p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up);
+/** Process an EDGE message. P2PI_ACCEPTED: the update is new. */
+p2pi_change p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message);
+/**
+ * After each round and tick: send the updates that the rate limit has delayed, repeat old ones, and log unconfirmed
+ * ones. Returns 1 if the graph has changed, because the state of an edge of this node was wrong.
+ */
+int p2pi_link_state_review(p2pi_link_state *self);
+/** Correct the state of the edges of this node now. Returns 1 if the graph has changed. */
+int p2pi_link_state_correct(p2pi_link_state *self);
+/** On a complete graph: returns 1 if all edges between the nodes in reach are up. */
+int p2pi_link_state_is_clique(const p2pi_link_state *self);
+/** Send all known updates to a neighbour that has rejoined. */
+void p2pi_link_state_repeat(p2pi_link_state *self, size_t i);
+
+#endif

@@ -1,0 +1,343 @@
+#include "node/membership/members.h"
+
+#include "base/text.h"
+
+#include <math.h>
+#include <stdio.h>
+
+enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };
+
+typedef struct {
+    int end, status;
+    uint32_t round; /* 0 after a failure, which nodes notice in different rounds */
+} farewell;
+
+typedef struct {
+    uint32_t margin; /* number of rounds by which the next offer is ahead */
+    uint32_t named;  /* round of the attempt that the last LATE has ended */
+    double offered_at;
+    farewell bye;
+    unsigned char overdue; /* signs of life that arrived instead of the state */
+} member;
+
+struct p2pi_members {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    size_t live;
+    double paused_at; /* NaN: the node does not pause */
+    p2pi_edge_state *edges;
+    member of[];
+};
+
+p2pi_members *
+p2pi_members_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_edge_state **edges)
+{
+    p2pi_members *self =
+        p2pi_arena_take(node->arena, sizeof *self + node->near.degree * (sizeof *self->of + sizeof *self->edges));
+
+    if (self == NULL)
+        return NULL;
+    *self = (p2pi_members){ .node = node, .outbox = outbox, .paused_at = NAN };
+    *edges = self->edges = (p2pi_edge_state *)(self->of + node->near.degree);
+    for (size_t i = 0; i < node->near.degree; i++) {
+        self->edges[i].restore = P2PI_NEVER;
+        self->of[i].margin = MARGIN;
+    }
+    return self;
+}
+
+size_t
+p2pi_members_live(const p2pi_members *self)
+{
+    return self->live;
+}
+
+uint32_t
+p2pi_members_next_restore(const p2pi_members *self)
+{
+    uint32_t next = P2PI_NEVER;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->edges[i].restore < next)
+            next = self->edges[i].restore;
+    return next;
+}
+
+/* ---- standing */
+
+void
+p2pi_members_set(p2pi_members *self, size_t i, p2pi_standing standing)
+{
+    self->live -= (size_t)p2pi_takes_part(self->node, i);
+    self->edges[i].restored += self->edges[i].standing == P2PI_AWAITED && standing == P2PI_LIVE;
+    self->edges[i].standing = standing;
+    self->edges[i].restore = P2PI_NEVER;
+    self->live += (size_t)p2pi_takes_part(self->node, i);
+    self->of[i].overdue = 0;
+    if (standing == P2PI_LIVE) {
+        self->of[i].margin = MARGIN;
+        self->paused_at = NAN;
+    }
+}
+
+void
+p2pi_members_explain(p2pi_members *self, size_t i, const char *why)
+{
+    snprintf(self->edges[i].why, P2PI_WHY, "%.*s", P2PI_WHY - 1, why);
+}
+
+static void
+send_late(p2pi_members *self, size_t i)
+{
+    p2pi_outbox_notice(self->outbox, i, P2PI_LATE, self->node->round, self->edges[i].why);
+}
+
+int
+p2pi_members_drop(p2pi_members *self, size_t i, int tell, const char *why)
+{
+    const p2pi_node_state *node = self->node;
+    const int gone = self->edges[i].leaving;
+
+    p2pi_members_explain(self, i, why);
+    self->edges[i].restore = P2PI_NEVER;
+    if (!p2pi_takes_part(node, i))
+        return 0;
+    p2pi_members_set(self, i, gone ? P2PI_GONE : P2PI_ABSENT);
+    p2pi_node_log(node, p2pi_has_left(node, i) ? 2 : 1, "node %u is %s from round %u: %s", node->near.peers[i],
+                  gone ? "gone" : "absent", node->round, self->edges[i].why);
+    if (tell)
+        send_late(self, i);
+    return 1;
+}
+
+void
+p2pi_members_greeted(p2pi_members *self, size_t i, int restarted)
+{
+    self->edges[i].attempt = 0;
+    if (!restarted)
+        return;
+    self->edges[i].leaving = 0;
+    if (self->edges[i].standing == P2PI_GONE)
+        self->edges[i].standing = P2PI_ABSENT;
+}
+
+/* ---- choosing the restore round */
+
+void
+p2pi_members_invite(p2pi_members *self, size_t i)
+{
+    if (self->edges[i].standing == P2PI_ABSENT && self->edges[i].restore == P2PI_NEVER)
+        send_late(self, i);
+}
+
+static int
+leads(const p2pi_members *self, size_t i)
+{
+    return self->node->rank < self->node->near.peers[i];
+}
+
+/* The round of the current attempt, or P2PI_NEVER. */
+static uint32_t
+named_round(const p2pi_members *self, size_t i)
+{
+    return self->edges[i].standing == P2PI_AWAITED ? self->node->round : self->edges[i].restore;
+}
+
+static int
+awaits_state(const p2pi_members *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->edges[i].standing == P2PI_AWAITED)
+            return 1;
+    return 0;
+}
+
+/*
+ * The margin is doubled if the neighbour had passed the round of the last offer. A late reply instead means that one
+ * end has waited in vain. A large margin would then move it further ahead with each attempt. A node that is ahead and
+ * is about to restore another edge needs no margin of its own.
+ */
+static void
+make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, int begun)
+{
+    const uint32_t later = theirs > self->node->round ? theirs : self->node->round;
+    const uint32_t last = (uint32_t)self->node->values->rounds;
+    p2pi_edge_state *edge = &self->edges[i];
+    member *m = &self->of[i];
+
+    if (theirs <= named && self->node->now - m->offered_at > self->node->values->round_timeout)
+        m->margin = MARGIN;
+    else if (theirs >= named && m->margin < MARGIN_MAX)
+        m->margin *= 2;
+    m->offered_at = self->node->now;
+    edge->restore = P2PI_NEVER;
+    if (later >= last || last - later <= m->margin)
+        return;
+    edge->restore = later + m->margin;
+    if (!begun && awaits_state(self) && theirs < later && later - theirs >= m->margin)
+        edge->restore = later;
+    edge->attempt++;
+    self->paused_at = NAN;
+    p2pi_outbox_notice(self->outbox, i, P2PI_OFFER, edge->restore, "");
+}
+
+static int
+is_outdated(const p2pi_edge_state *edge, const p2pi_header *h)
+{
+    return (int16_t)(h->slot - edge->attempt) < 0;
+}
+
+static p2pi_change
+check_late(p2pi_members *self, size_t i, const p2pi_header *h, const char *reason)
+{
+    const uint32_t named = self->of[i].named = named_round(self, i);
+
+    if (self->node->phase != P2PI_RUNNING || !is_outdated(&self->edges[i], h))
+        return p2pi_takes_part(self->node, i) ? p2pi_because(P2PI_CLOSED, "it dropped this node: %s", reason)
+                                              : P2PI_ACCEPTED;
+    if (!leads(self, i) || named == P2PI_NEVER)
+        return P2PI_NO_CHANGE;
+    /* The neighbour had not received the current offer. */
+    if (self->edges[i].standing != P2PI_AWAITED && h->round >= named)
+        make_offer(self, i, h->round, named, 1);
+    else
+        p2pi_outbox_notice(self->outbox, i, P2PI_OFFER, named, "");
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+check_offer(const p2pi_members *self, size_t i, const p2pi_header *h)
+{
+    const p2pi_edge_state *edge = &self->edges[i];
+    const int up = p2pi_takes_part(self->node, i);
+
+    if (self->node->phase != P2PI_RUNNING || is_outdated(edge, h) ||
+        (h->slot == edge->attempt && (up || edge->restore == h->round)))
+        return P2PI_NO_CHANGE;
+    return up ? p2pi_because(P2PI_CLOSED, "it restarts the edge") : P2PI_ACCEPTED;
+}
+
+p2pi_change
+p2pi_members_check(p2pi_members *self, const p2pi_node_message *message)
+{
+    const uint32_t last = (uint32_t)self->node->values->rounds;
+    const p2pi_header *h = &message->header;
+    p2pi_notice notice;
+
+    if (p2pi_notice_read(message->payload, h->payload, &notice) != P2P_OK)
+        return P2PI_INVALID;
+    if (h->kind == P2PI_OFFER && (leads(self, message->from) || h->round >= last))
+        return p2pi_because(P2PI_INVALID,
+                            "an offer of round %u by node %u: expected a round below %u and a rank below %u",
+                            h->round, h->sender, last, self->node->rank);
+    if (notice.session != self->node->session)
+        return P2PI_NO_CHANGE;
+    return h->kind == P2PI_LATE ? check_late(self, message->from, h, notice.reason)
+                                : check_offer(self, message->from, h);
+}
+
+void
+p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, int begun)
+{
+    const size_t i = message->from;
+    const p2pi_header *h = &message->header;
+    p2pi_edge_state *edge = &self->edges[i];
+
+    if (h->kind == P2PI_LATE && edge->standing != P2PI_ABSENT)
+        return;
+    edge->attempt = h->slot;
+    edge->restore = P2PI_NEVER;
+    if (leads(self, i))
+        make_offer(self, i, h->round, self->of[i].named, begun);
+    else if (h->kind == P2PI_OFFER && h->round >= self->node->round + (begun != 0)) {
+        edge->restore = h->round;
+        self->paused_at = NAN;
+    } else
+        send_late(self, i);
+}
+
+/* The neighbour sends its state when it begins the round. At its first sign of life, it may be about to do so. */
+p2pi_change
+p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *alive)
+{
+    if (alive->header.round >= self->node->round && ++self->of[alive->from].overdue > 1)
+        return p2pi_because(P2PI_LOST, "its state was lost in transit");
+    return P2PI_NO_CHANGE;
+}
+
+/* ---- neighbours that end */
+
+/* Before the first round, any bye shows that the swarm cannot begin. */
+static int
+confirms(const p2pi_members *self, size_t i, const farewell *a)
+{
+    const farewell *b = &self->of[i].bye;
+
+    if (self->node->phase < P2PI_JOINING)
+        return self->edges[i].leaving != 0;
+    return self->edges[i].leaving == P2PI_ENDS && a->end == b->end && a->status == b->status && a->round == b->round;
+}
+
+int
+p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_notice *bye, uint32_t round)
+{
+    size_t count = 0;
+
+    self->edges[i].leaving = bye->end == P2P_END_LEFT ? P2PI_LEAVES : P2PI_ENDS;
+    self->of[i].bye = (farewell){ bye->end, bye->status, bye->status == P2P_OK ? round : 0 };
+    self->paused_at = NAN;
+    if (bye->reason[0] && p2pi_doubted(self->node) > 0)
+        snprintf(self->edges[i].why, P2PI_WHY, "it has ended, and claims \"%.170s\"", bye->reason);
+    else
+        p2pi_members_explain(self, i, bye->reason[0] ? bye->reason : "it has ended");
+    if (self->edges[i].standing == P2PI_ABSENT)
+        self->edges[i].standing = P2PI_GONE;
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        count += (size_t)confirms(self, k, &self->of[i].bye);
+    return count > p2pi_doubted(self->node);
+}
+
+int
+p2pi_members_all_left(const p2pi_members *self)
+{
+    const int took_part = p2pi_outbox_totals(self->outbox).sequence > 0;
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (!p2pi_has_left(self->node, i) && (self->node->sessions[i].number != 0 || !took_part))
+            return 0;
+    return 1;
+}
+
+int
+p2pi_members_paused(const p2pi_members *self)
+{
+    return !isnan(self->paused_at);
+}
+
+p2p_status
+p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int awaits_root, int logs)
+{
+    const p2pi_node_state *node = self->node;
+    const double timeout = node->values->connect_timeout;
+    char lost[P2PI_WHY_ALL] = "";
+    int hope = awaits_root && p2pi_members_all_left(self);
+
+    if (node->now - self->paused_at <= timeout)
+        return P2P_OK;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        hope |= self->edges[i].standing == P2PI_ABSENT && !(ignored != NULL && ignored[node->near.peers[i]]);
+        p2pi_text_append(lost, sizeof lost, "%snode %u: %s", i ? "; " : "", node->near.peers[i], self->edges[i].why);
+    }
+    if (p2pi_members_paused(self))
+        return p2p_fail(P2P_ETIMEDOUT,
+                        "node %u: no neighbour is left after round %u, and none has rejoined in %g s: %s", node->rank,
+                        node->round, timeout, lost);
+    if (!hope)
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: no neighbour is left after round %u: %s", node->rank, node->round,
+                        lost);
+    self->paused_at = node->now;
+    if (logs)
+        p2pi_node_log(node, 1, "no neighbour is left after round %u, waiting for a neighbour for up to %g s: %s",
+                      node->round, timeout, lost);
+    return P2P_OK;
+}

@@ -1,0 +1,23 @@
+/* Values that every node derives from the description. All nodes of a process share them. */
+#ifndef P2PI_LAYOUT_H
+#define P2PI_LAYOUT_H
+
+#include <p2popt/swarm.h>
+#include <p2popt/topology.h>
+
+#define P2PI_CUT_OFF UINT32_MAX
+
+typedef struct {
+    p2p_topology *topology;
+    p2p_topology_figures figures;
+    unsigned char *vacant; /* by node: the description has no key for it yet */
+    /* The spanning tree: breadth first from the first node with a key, with neighbours in ascending order. */
+    uint32_t *parent; /* the root is its own parent. P2PI_CUT_OFF: no path of nodes with keys leads to the node */
+    uint64_t hash;    /* of the topology */
+    char draws[17];   /* p2pi_draws_text of this machine */
+} p2pi_layout;
+
+p2p_status p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm);
+void p2pi_layout_destroy(p2pi_layout **self);
+
+#endif

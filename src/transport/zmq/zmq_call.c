@@ -1,0 +1,64 @@
+#include "transport/zmq/zmq_call.h"
+
+#include "base/clock.h"
+#include "base/fail.h"
+#include "transport/zmq/zmq_secret.h"
+#include "transport/zmq/zmq_socket.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { AGAIN = 1000 /* milliseconds after which a reply counts as lost */ };
+
+/* Nothing is queued for a node that is not there. */
+static int
+prepare(void *socket, const char *key, const p2pi_zmq_secret *secret)
+{
+    return p2pi_zmq_set(socket, ZMQ_LINGER, 0) && p2pi_zmq_set(socket, ZMQ_IMMEDIATE, 1) &&
+           p2pi_zmq_set(socket, ZMQ_SNDTIMEO, AGAIN) && p2pi_zmq_set(socket, ZMQ_RCVTIMEO, AGAIN) &&
+           (key == NULL ||
+            (zmq_setsockopt(socket, ZMQ_CURVE_SERVERKEY, key, 41) == 0 && p2pi_zmq_secret_lend(secret, socket)));
+}
+
+static p2p_status
+exchange(void *socket, const char *endpoint, const uint8_t *message, size_t size, double seconds, uint8_t **answer,
+         size_t *len)
+{
+    const double until = p2pi_clock() + seconds;
+    zmq_msg_t got;
+
+    zmq_msg_init(&got);
+    while (zmq_send(socket, message, size, 0) < 0 || zmq_msg_recv(&got, socket, 0) < 0)
+        if (p2pi_clock() >= until) {
+            zmq_msg_close(&got);
+            return p2p_fail(P2P_ETIMEDOUT,
+                            "%s: no answer in %g s: no node listens there, or it does not know this key", endpoint,
+                            seconds);
+        }
+    *len = zmq_msg_size(&got);
+    if ((*answer = calloc(*len + 1, 1)) != NULL)
+        memcpy(*answer, zmq_msg_data(&got), *len);
+    zmq_msg_close(&got);
+    return *answer != NULL ? P2P_OK : p2pi_fail_memory("answer", *len);
+}
+
+p2p_status
+p2pi_zmq_call(const char *endpoint, const char *key, const p2p_identity *identity, const uint8_t *message,
+              size_t size, double seconds, uint8_t **answer, size_t *len)
+{
+    void *context = zmq_ctx_new(), *socket = context != NULL ? zmq_socket(context, ZMQ_DEALER) : NULL;
+    p2pi_zmq_secret *secret = NULL;
+    p2p_status st = key != NULL ? p2pi_zmq_secret_new(&secret, identity) : P2P_OK;
+
+    *answer = NULL;
+    if (st == P2P_OK && (socket == NULL || !prepare(socket, key, secret) || zmq_connect(socket, endpoint) != 0))
+        st = p2p_fail(P2P_EIO, "%s: cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
+    if (st == P2P_OK)
+        st = exchange(socket, endpoint, message, size, seconds, answer, len);
+    if (socket != NULL)
+        zmq_close(socket);
+    if (context != NULL)
+        zmq_ctx_term(context);
+    p2pi_zmq_secret_destroy(&secret);
+    return st;
+}

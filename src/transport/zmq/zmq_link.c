@@ -1,0 +1,450 @@
+#include "transport/zmq/zmq_link.h"
+
+#include "base/fail.h"
+#include "transport/endpoint.h"
+#include "transport/host_name.h"
+#include "transport/zmq/accepted.h"
+#include "transport/zmq/zmq_guard.h"
+#include "transport/zmq/zmq_peer.h"
+#include "transport/zmq/zmq_socket.h"
+#include "transport/zmq/zmq_zap.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+typedef struct {
+    p2pi_link base;
+    void *context;
+    int owns_context;
+    void *router;
+    char listen[256]; /* the endpoint it is bound to */
+    ino_t file;       /* of the local socket that it has made there; 0: none */
+    int wait;         /* the router's receive timeout, as set */
+    int poll;         /* epoll descriptor over all sockets; 0: not yet made */
+    size_t degree;
+    size_t bound;            /* bytes of the longest message */
+    p2pi_zmq_secret *secret; /* NULL: no encryption */
+    p2pi_zap *zap;
+    p2pi_guard *guard;
+    int has_new_keys;
+    int polls;             /* messages also arrive at the DEALERs, as they do behind NAT */
+    zmq_pollitem_t *items; /* the DEALERs, then the ROUTER */
+    zmq_msg_t origin;      /* routing id of the message being handed over */
+    int has_origin;
+    p2pi_zmq_peer *asker; /* whose DEALER has received the message being handed over */
+    p2pi_zmq_spares spares;
+    p2pi_link_client client;
+    p2pi_zmq_peer peers[];
+} zmq_link;
+
+/* ---- packets */
+
+static p2pi_packet *
+make_packet(p2pi_link *link, size_t len)
+{
+    return (p2pi_packet *)p2pi_zmq_packet_new(&((zmq_link *)link)->spares, len);
+}
+
+static void
+release_packet(p2pi_link *link, p2pi_packet *packet)
+{
+    p2pi_zmq_packet_release(&((zmq_link *)link)->spares, (p2pi_zmq_packet *)packet);
+}
+
+static int
+send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    return p2pi_zmq_peer_send(&self->peers[neighbour], self->router, (p2pi_zmq_packet *)packet);
+}
+
+static int
+answer_packet(p2pi_link *link, p2pi_packet *packet)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    if (self->asker != NULL)
+        return p2pi_zmq_peer_send(self->asker, self->router, (p2pi_zmq_packet *)packet);
+    return self->has_origin && p2pi_zmq_share(self->router, &self->origin, ZMQ_SNDMORE) &&
+           p2pi_zmq_share(self->router, &((p2pi_zmq_packet *)packet)->message, 0);
+}
+
+/* ---- connections */
+
+static int
+find_origin(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    return self->has_origin ? zmq_msg_get(&self->origin, ZMQ_SRCFD) : -1;
+}
+
+/* The descriptor may belong to a newer connection by now. A neighbour that is cut by mistake connects again. */
+static void
+cut_origin(p2pi_link *link)
+{
+    p2pi_accepted connection;
+
+    if (p2pi_accepted_find(&connection, find_origin(link), ((zmq_link *)link)->listen))
+        p2pi_accepted_close(&connection);
+}
+
+static const p2pi_link_vt link_vt = {
+    make_packet, release_packet, send_packet, answer_packet, find_origin, cut_origin
+};
+
+/* ---- receiving */
+
+static void
+note_connection(zmq_link *self, size_t neighbour)
+{
+    if (p2pi_zmq_peer_heard(&self->peers[neighbour], &self->origin))
+        self->client.changed(self->client.user, neighbour, P2PI_LINK_UP);
+}
+
+/* The user id of a connection has the rank and the key (zmq_zap.c). Returns 0 if this key is no longer accepted. */
+static int
+read_sender(zmq_link *self, p2pi_zmq_packet *packet, uint32_t *sender)
+{
+    const char *user = self->secret != NULL ? zmq_msg_gets(&packet->message, "User-Id") : NULL;
+    char *key;
+
+    *sender = self->secret != NULL ? P2PI_SENDER_UNKNOWN - 1 : P2PI_SENDER_UNKNOWN;
+    if (user == NULL)
+        return 1;
+    *sender = (uint32_t)strtoul(user, &key, 10);
+    for (size_t i = 0; i < self->degree; i++)
+        if (self->peers[i].rank == *sender) {
+            if (strcmp(key + 1, self->peers[i].key) != 0)
+                return 0;
+            note_connection(self, i);
+            return 1;
+        }
+    return p2pi_zap_rank(self->zap, key + 1) == *sender;
+}
+
+static int
+receive_at_router(zmq_link *self, int milliseconds)
+{
+    p2pi_link *link = &self->base;
+    p2pi_zmq_packet *packet = NULL;
+    uint32_t sender;
+
+    if (milliseconds > 0 && milliseconds != self->wait) {
+        zmq_setsockopt(self->router, ZMQ_RCVTIMEO, &milliseconds, sizeof milliseconds);
+        self->wait = milliseconds;
+    }
+    zmq_msg_init(&self->origin);
+    if (zmq_msg_recv(&self->origin, self->router, milliseconds > 0 ? 0 : ZMQ_DONTWAIT) >= 0 &&
+        zmq_msg_more(&self->origin))
+        packet = p2pi_zmq_packet_receive(&self->spares, self->router);
+    if (packet != NULL) {
+        const int accepted = read_sender(self, packet, &sender);
+
+        self->has_origin = 1;
+        if (p2pi_zmq_packet_complete(&self->spares, packet, self->router, self->bound) && accepted)
+            self->client.arrived(self->client.user, sender, &packet->base);
+        else {
+            cut_origin(link);
+            release_packet(link, &packet->base);
+        }
+        self->has_origin = 0;
+    }
+    zmq_msg_close(&self->origin);
+    return packet != NULL;
+}
+
+/* With CURVE, the sender is the holder of the key of the neighbour. */
+static int
+receive_at_dealer(zmq_link *self, p2pi_zmq_peer *peer)
+{
+    p2pi_zmq_packet *packet = p2pi_zmq_packet_receive(&self->spares, peer->dealer);
+
+    if (packet == NULL)
+        return 0;
+    self->polls = 1;
+    self->asker = peer;
+    if (p2pi_zmq_packet_complete(&self->spares, packet, peer->dealer, self->bound))
+        self->client.arrived(self->client.user, peer->rank, &packet->base);
+    else
+        p2pi_zmq_packet_release(&self->spares, packet);
+    self->asker = NULL;
+    return 1;
+}
+
+/* Waiting for one socket is faster than polling all of them. */
+int
+p2pi_zmq_receive(p2pi_link *link, int milliseconds)
+{
+    zmq_link *self = (zmq_link *)link;
+    int got = 0;
+
+    if (!self->polls)
+        return receive_at_router(self, milliseconds);
+    for (size_t i = 0; i <= self->degree; i++)
+        self->items[i] =
+            (zmq_pollitem_t){ i < self->degree ? self->peers[i].dealer : self->router, .events = ZMQ_POLLIN };
+    zmq_poll(self->items, (int)self->degree + 1, milliseconds);
+    for (size_t i = 0; i <= self->degree; i++)
+        if (self->items[i].revents != 0)
+            got |= i < self->degree ? receive_at_dealer(self, &self->peers[i]) : receive_at_router(self, 0);
+    return got;
+}
+
+/* ---- events of connections, and keys */
+
+static void
+attend_peer(zmq_link *self, size_t neighbour)
+{
+    const p2pi_link_client *c = &self->client;
+    p2pi_link_event event;
+
+    while (p2pi_zmq_peer_event(&self->peers[neighbour], &event))
+        c->changed(c->user, neighbour, event);
+    p2pi_zmq_peer_retry(&self->peers[neighbour]);
+}
+
+static int
+is_of_neighbour(const void *link, int fd)
+{
+    const zmq_link *self = link;
+
+    for (size_t i = 0; i < self->degree; i++)
+        if (self->peers[i].inbound.fd == fd)
+            return 1;
+    return 0;
+}
+
+/* The key of a silent connection is unknown. If a key was removed, all connections but those of neighbours are closed. */
+static void
+take_keys(zmq_link *self)
+{
+    p2pi_link_event event;
+
+    self->has_new_keys = 0;
+    for (size_t i = 0; i < self->degree; i++)
+        if (p2pi_zmq_peer_rekey(&self->peers[i], &event))
+            self->client.changed(self->client.user, i, event);
+    if (p2pi_zap_has_removed(self->zap) && self->guard != NULL)
+        p2pi_guard_close(self->guard, is_of_neighbour, self);
+    self->client.admitted(self->client.user);
+}
+
+p2p_status
+p2pi_zmq_admit(p2pi_link *link, size_t count, const p2pi_zmq_member *members)
+{
+    zmq_link *self = (zmq_link *)link;
+    const p2p_status st = p2pi_zap_admit(self->zap, count, members);
+
+    for (p2pi_zmq_peer *peer = self->peers; st == P2P_OK && peer < self->peers + self->degree; peer++) {
+        peer->next[0] = '\0';
+        for (size_t i = 0; i < count; i++)
+            if (members[i].rank == peer->rank)
+                memcpy(peer->next, members[i].public_key, sizeof peer->next);
+    }
+    self->has_new_keys |= st == P2P_OK;
+    return st;
+}
+
+void
+p2pi_zmq_attend(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+    char line[256];
+
+    if (self->has_new_keys)
+        take_keys(self);
+    for (size_t i = 0; i < self->degree; i++) {
+        attend_peer(self, i);
+        receive_at_dealer(self, &self->peers[i]);
+    }
+    while (self->zap != NULL && p2pi_zap_turned_away(self->zap, line, sizeof line))
+        self->client.noticed(self->client.user, line);
+}
+
+void
+p2pi_zmq_tighten(p2pi_link *link, size_t bound)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    self->bound = bound < self->bound ? bound : self->bound;
+}
+
+/* ---- waiting in an event loop */
+
+int
+p2pi_zmq_pending(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+    int pending = p2pi_zmq_has(self->router, ZMQ_POLLIN);
+
+    for (size_t i = 0; i < self->degree && !pending; i++)
+        pending = p2pi_zmq_has(self->peers[i].dealer, ZMQ_POLLIN) || p2pi_zmq_has(self->peers[i].monitor, ZMQ_POLLIN);
+    return pending;
+}
+
+static int
+add_socket(int poll, void *socket)
+{
+    struct epoll_event event = { .events = EPOLLIN };
+    int fd;
+    size_t size = sizeof fd;
+
+    return socket == NULL ||
+           (zmq_getsockopt(socket, ZMQ_FD, &fd, &size) == 0 && epoll_ctl(poll, EPOLL_CTL_ADD, fd, &event) == 0);
+}
+
+int
+p2pi_zmq_fd(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+    int ok;
+
+    if (self->poll > 0)
+        return self->poll;
+    if ((self->poll = epoll_create1(EPOLL_CLOEXEC)) < 0)
+        return self->poll = 0, -1;
+    ok = add_socket(self->poll, self->router);
+    for (size_t i = 0; i < self->degree; i++)
+        ok = ok && add_socket(self->poll, self->peers[i].dealer) && add_socket(self->poll, self->peers[i].monitor);
+    if (ok)
+        return self->poll;
+    close(self->poll);
+    return self->poll = 0, -1;
+}
+
+/* ---- opening and closing */
+
+/* Returns the file of a local endpoint, or 0. */
+static ino_t
+socket_file(const char *endpoint)
+{
+    struct stat status;
+
+    return strncmp(endpoint, "ipc://", 6) == 0 && stat(endpoint + 6, &status) == 0 ? status.st_ino : 0;
+}
+
+/* ZeroMQ does not remove the file. A later start of this node may have replaced it. */
+static void
+remove_file(const zmq_link *self)
+{
+    if (self->file != 0 && self->file == socket_file(self->listen))
+        unlink(self->listen + 6);
+}
+
+/* ZeroMQ aborts if it cannot use the descriptor. */
+static int
+is_listening(int fd)
+{
+    int listening = 0;
+    socklen_t size = sizeof listening;
+
+    return getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listening, &size) == 0 && listening;
+}
+
+static p2p_status
+open_router(zmq_link *self, const p2pi_zmq_config *config)
+{
+    size_t size = sizeof self->listen;
+    const size_t frame = self->secret != NULL && self->bound > P2PI_FRAME_LIMIT ? P2PI_FRAME_LIMIT : self->bound;
+    void *s = self->router = p2pi_zmq_socket(self->context, ZMQ_ROUTER, config->listen, frame, config->linger);
+    int ok =
+        s != NULL && p2pi_zmq_set(s, ZMQ_ROUTER_MANDATORY, 1) && p2pi_zmq_limit(s, config->burst, config->timeout);
+    p2p_status st;
+
+    if (config->listen_fd > 0 && !is_listening(config->listen_fd))
+        return p2p_fail(P2P_EINVAL, "descriptor %d: expected a socket that listens", config->listen_fd);
+    if (ok && p2pi_endpoint_is_nat(config->listen))
+        return P2P_OK;
+    if (ok && self->secret != NULL &&
+        (st = p2pi_guard_start(&self->guard, self->context, s, config->listen, self->degree)) != P2P_OK)
+        return st;
+    if (ok && self->secret != NULL)
+        ok = p2pi_zmq_set(s, ZMQ_CURVE_SERVER, 1) && p2pi_zmq_secret_lend(self->secret, s) &&
+             zmq_setsockopt(s, ZMQ_ZAP_DOMAIN, "p2popt", 6) == 0;
+    if (ok && config->listen_fd > 0)
+        ok = p2pi_zmq_set(s, ZMQ_USE_FD, config->listen_fd);
+    if (p2pi_host_to_bind(config->listen, self->listen, size) != P2P_OK)
+        return P2P_EIO;
+    if (ok && zmq_bind(s, self->listen) == 0 && zmq_getsockopt(s, ZMQ_LAST_ENDPOINT, self->listen, &size) == 0) {
+        self->file = config->listen_fd > 0 ? 0 : socket_file(self->listen);
+        return P2P_OK;
+    }
+    return p2p_fail(P2P_EIO, "%s cannot be bound: %s%s", config->listen, zmq_strerror(zmq_errno()),
+                    zmq_errno() == EADDRNOTAVAIL ? "; --listen names an address of this machine" : "");
+}
+
+p2p_status
+p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config)
+{
+    zmq_link *self =
+        calloc(1, sizeof *self + config->degree * sizeof *self->peers + (config->degree + 1) * sizeof *self->items);
+    p2p_status st = P2P_OK;
+
+    *out = (p2pi_link *)self;
+    if (self == NULL)
+        return p2pi_fail_memory("link", sizeof *self);
+    self->base.vt = &link_vt;
+    self->client = config->client;
+    self->bound = config->message_bound;
+    self->degree = config->degree;
+    self->items = (zmq_pollitem_t *)(self->peers + self->degree);
+    self->context = config->context;
+    self->owns_context = config->context == NULL;
+    if (self->owns_context)
+        st = p2pi_zmq_context(&self->context, 3 * config->degree + 64, 5 * config->degree + 18 + 2 * config->helpers);
+    if (st == P2P_OK && self->owns_context)
+        zmq_ctx_set(self->context, ZMQ_IO_THREADS, 1 + (int)config->helpers);
+    if (st == P2P_OK && config->identity != NULL &&
+        (st = p2pi_zmq_secret_new(&self->secret, config->identity)) == P2P_OK)
+        st = p2pi_zap_start(&self->zap, self->context, config->member_count, config->members);
+    if (st == P2P_OK)
+        st = open_router(self, config);
+    for (size_t i = 0; st == P2P_OK && i < self->degree; i++)
+        st = p2pi_zmq_peer_open(&self->peers[i], self->context, self->secret, config, i);
+    if (st != P2P_OK)
+        p2pi_zmq_close(out);
+    return st;
+}
+
+void
+p2pi_zmq_linger(p2pi_link *link, double seconds)
+{
+    zmq_link *self = (zmq_link *)link;
+
+    for (size_t i = 0; self != NULL && i <= self->degree; i++)
+        p2pi_zmq_set(i < self->degree ? self->peers[i].dealer : self->router, ZMQ_LINGER, (int)(seconds * 1000));
+}
+
+void
+p2pi_zmq_close(p2pi_link **link)
+{
+    zmq_link *self = (zmq_link *)*link;
+
+    if (self == NULL)
+        return;
+    if (self->poll > 0)
+        close(self->poll);
+    for (size_t i = 0; i < self->degree; i++)
+        p2pi_zmq_peer_close(&self->peers[i]);
+    if (self->guard != NULL)
+        zmq_socket_monitor(self->router, NULL, 0);
+    if (self->router != NULL)
+        zmq_close(self->router);
+    remove_file(self);
+    if (self->owns_context && self->context != NULL)
+        zmq_ctx_shutdown(self->context);
+    p2pi_guard_stop(&self->guard);
+    p2pi_zap_stop(&self->zap);
+    if (self->owns_context && self->context != NULL)
+        zmq_ctx_term(self->context);
+    p2pi_zmq_secret_destroy(&self->secret);
+    p2pi_zmq_spares_clear(&self->spares);
+    free(self);
+    *link = NULL;
+}

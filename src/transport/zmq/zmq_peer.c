@@ -1,0 +1,210 @@
+#include "transport/zmq/zmq_peer.h"
+
+#include "base/clock.h"
+#include "base/fail.h"
+#include "transport/endpoint.h"
+#include "transport/zmq/zmq_socket.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum {
+    RECONNECT_FIRST = 20, /* milliseconds */
+    RECONNECT_MOST = 1000,
+    RETRY = 1,         /* seconds until a refused connection is tried again, which ZeroMQ does not do */
+    UNREACHABLE = 3,   /* seconds in which only the neighbour can connect, after which it counts as behind NAT */
+    BUSY = 1,          /* seconds in which handshakes may fail because another one of this address is in progress */
+    IMPOSTOR_SIGNS = 3 /* consecutive handshakes that fail without a reason before an impostor is reported */
+};
+
+static int
+is_in_process(const p2pi_zmq_peer *self)
+{
+    return strncmp(self->endpoint, "inproc://", 9) == 0;
+}
+
+/* ---- messages */
+
+int
+p2pi_zmq_peer_send(p2pi_zmq_peer *self, void *router, p2pi_zmq_packet *packet)
+{
+    const size_t most = is_in_process(self) ? SIZE_MAX : P2PI_FRAME_BYTES;
+
+    if (self->inbound.sends && !p2pi_zmq_share(router, &self->inbound.id, ZMQ_SNDMORE))
+        return 0;
+    return p2pi_zmq_packet_share_pieces(self->inbound.sends ? router : self->dealer, packet, most);
+}
+
+/* A change of the connection can reorder messages, so the DEALER gets some time to connect. */
+int
+p2pi_zmq_peer_heard(p2pi_zmq_peer *self, zmq_msg_t *id)
+{
+    const size_t len = zmq_msg_size(id);
+
+    if (len != zmq_msg_size(&self->inbound.id) ||
+        memcmp(zmq_msg_data(id), zmq_msg_data(&self->inbound.id), len) != 0) {
+        zmq_msg_copy(&self->inbound.id, id);
+        self->inbound.fd = zmq_msg_get(id, ZMQ_SRCFD);
+        self->inbound.alone_since = 0;
+    }
+    if (self->connected || self->inbound.sends)
+        return 0;
+    if (self->inbound.alone_since == 0)
+        self->inbound.alone_since = p2pi_clock();
+    self->inbound.sends =
+        p2pi_endpoint_is_nat(self->endpoint) ||
+        (p2pi_clock() - self->inbound.alone_since > UNREACHABLE && !p2pi_zmq_has(self->dealer, ZMQ_POLLOUT));
+    return self->inbound.sends;
+}
+
+/* ---- events */
+
+/* Returns 1 if an event of ZeroMQ is an event of the link. */
+static int
+translate(p2pi_zmq_peer *self, int seen, p2pi_link_event *event)
+{
+    self->connected = seen == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+    if (self->connected) {
+        self->failures = 0;
+        self->inbound.alone_since = self->inbound.sends = 0;
+        *event = P2PI_LINK_UP;
+    } else if (seen == ZMQ_EVENT_DISCONNECTED)
+        *event = P2PI_LINK_DOWN;
+    else if (seen == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL) {
+        *event = P2PI_LINK_IMPOSTOR;
+        if (self->failures++ == 0)
+            self->failing_since = p2pi_clock();
+        return self->failures >= IMPOSTOR_SIGNS && p2pi_clock() - self->failing_since > BUSY;
+    } else {
+        self->retry_at = p2pi_clock() + RETRY;
+        *event = seen == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH ? P2PI_LINK_REFUSED : P2PI_LINK_IMPOSTOR;
+    }
+    return 1;
+}
+
+int
+p2pi_zmq_peer_event(p2pi_zmq_peer *self, p2pi_link_event *event)
+{
+    int seen, value;
+
+    while (self->monitor != NULL && (seen = p2pi_zmq_event(self->monitor, &value)) != 0)
+        if (translate(self, seen, event) && !self->inbound.sends)
+            return 1;
+    return 0;
+}
+
+/* ---- connecting */
+
+static int
+connect_peer(const p2pi_zmq_peer *self)
+{
+    if ((self->secure && self->key[0] == '\0') || p2pi_endpoint_is_nat(self->endpoint))
+        return 1;
+    return (!self->secure || zmq_setsockopt(self->dealer, ZMQ_CURVE_SERVERKEY, self->key, 41) == 0) &&
+           zmq_connect(self->dealer, self->endpoint) == 0;
+}
+
+static void
+connect_again(p2pi_zmq_peer *self)
+{
+    self->retry_at = 0;
+    self->connected = 0;
+    zmq_disconnect(self->dealer, self->endpoint);
+    connect_peer(self);
+}
+
+/* A neighbour that has refused the handshake may get a new description. */
+void
+p2pi_zmq_peer_retry(p2pi_zmq_peer *self)
+{
+    if (self->retry_at != 0 && p2pi_clock() >= self->retry_at)
+        connect_again(self);
+}
+
+int
+p2pi_zmq_peer_rekey(p2pi_zmq_peer *self, p2pi_link_event *event)
+{
+    if (strcmp(self->next, self->key) == 0)
+        return 0;
+    memcpy(self->key, self->next, sizeof self->key);
+    self->inbound.fd = -1;
+    self->inbound.sends = 0;
+    connect_again(self);
+    *event = self->key[0] == '\0' ? P2PI_LINK_REMOVED : P2PI_LINK_REPLACED;
+    if (*event == P2PI_LINK_REMOVED)
+        return 1;
+    if (strcmp(self->key, self->last) == 0)
+        return 0;
+    memcpy(self->last, self->key, sizeof self->last);
+    return 1;
+}
+
+/* ---- opening and closing */
+
+static int
+set_keys(p2pi_zmq_peer *self, const p2pi_zmq_secret *own, const char *key)
+{
+    if (own == NULL)
+        return 1;
+    self->secure = 1;
+    if (key != NULL) {
+        snprintf(self->key, sizeof self->key, "%s", key);
+        memcpy(self->last, self->key, sizeof self->last);
+    }
+    return p2pi_zmq_secret_lend(own, self->dealer);
+}
+
+/* An address has one handshake at a time (zmq_guard.h). On loopback, each node can have its own source address. */
+static void
+set_endpoint(p2pi_zmq_peer *self, const char *endpoint, const p2pi_zmq_config *config)
+{
+    const unsigned rank = config->rank;
+
+    if (config->identity != NULL && strncmp(endpoint, "tcp://127.", 10) == 0 &&
+        strspn(endpoint + 6, "0123456789.:") == strlen(endpoint + 6))
+        snprintf(self->endpoint, sizeof self->endpoint, "tcp://127.1.%u.%u:0;%.32s", rank / 256 % 256, rank % 256,
+                 endpoint + 6);
+    else
+        snprintf(self->endpoint, sizeof self->endpoint, "%s", endpoint);
+}
+
+static int
+watch(p2pi_zmq_peer *self, void *context)
+{
+    return is_in_process(self) || p2pi_zmq_monitor(&self->monitor, context, self->dealer,
+                                                   ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
+                                                       ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
+                                                       ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_DISCONNECTED);
+}
+
+p2p_status
+p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_secret *secret, const p2pi_zmq_config *config,
+                   size_t i)
+{
+    const char *endpoint = config->peers[i].endpoint;
+    void *s = self->dealer = p2pi_zmq_socket(context, ZMQ_DEALER, endpoint, config->message_bound, config->linger);
+
+    zmq_msg_init(&self->inbound.id);
+    self->inbound.fd = -1;
+    self->rank = config->peers[i].rank;
+    set_endpoint(self, endpoint, config);
+    if (s != NULL && p2pi_zmq_limit(s, config->burst, config->timeout) && p2pi_zmq_set(s, ZMQ_IMMEDIATE, 1) &&
+        p2pi_zmq_set(s, ZMQ_RECONNECT_IVL, RECONNECT_FIRST) &&
+        p2pi_zmq_set(s, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MOST) && set_keys(self, secret, config->peers[i].key) &&
+        watch(self, context) && connect_peer(self))
+        return P2P_OK;
+    return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
+}
+
+void
+p2pi_zmq_peer_close(p2pi_zmq_peer *self)
+{
+    if (self->monitor != NULL) {
+        zmq_socket_monitor(self->dealer, NULL, 0);
+        zmq_close(self->monitor);
+    }
+    if (self->dealer != NULL) {
+        zmq_msg_close(&self->inbound.id);
+        zmq_close(self->dealer);
+    }
+}

@@ -1,0 +1,329 @@
+/* Three sites with raw tables reach the model of the pooled table, or name the difference of their columns. */
+#include "post_office.h"
+#include "swarm/description.h"
+#include "swarms.h"
+#include "wire/header.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#define COUNT(array) ((int)(sizeof array / sizeof *array))
+#define OPTIONS "label=kind,missing=mean,scale="
+#define PROBLEM "softmax:lambda=0.5,weights=samples"
+
+/* Only site 1 has Bonn and fir, and it has no dose. Site 2 has no town. The times have a large mean. */
+static const char *const tables[] = {
+    "kind,time,town,dose\noak,1000000001,Ulm,2\nash,1000000004,Hof,\noak,1000000002,Ulm,0\n",
+    "dose;town;time;kind\nNA;Bonn;1000000007,5;fir\nNA;Ulm;1000000003;fir\n",
+    ",town,kind,dose,time\n0,,ash,5,1000000000\n1,,oak,7,?\n2,,ash,-1,1000000009\n3,,,1,1\n",
+};
+static const char pooled_table[] =
+    "kind,time,town,dose\noak,1000000001,Ulm,2\nash,1000000004,Hof,\noak,1000000002,Ulm,0\n"
+    "fir,1000000007.5,Bonn,\nfir,1000000003,Ulm,\n"
+    "ash,1000000000,,5\noak,,,7\nash,1000000009,,-1\n";
+
+static post_office office;
+static p2p_swarm *swarms[OFFICE_NODES];
+static outcome said;
+/* Sees each COLUMNS message, and returns 0 to lose it. */
+static int (*meddle)(message *l);
+
+static void
+describe_sites(const char *topology, const char *scale)
+{
+    for (int i = 0; i < OFFICE_NODES; i++) {
+        char data[96];
+
+        snprintf(data, sizeof data, "data=csv:" OPTIONS "%s:%d.csv", scale, i);
+        write_text(strrchr(data, ':') + 1, tables[i]);
+        swarms[i] =
+            swarm_of(3, (const char *[]){ data, topology, "shard=own", ("problem=" PROBLEM), "method=nids:step=0.04",
+                                          "compressor=identity", "rounds=1000", "connect-timeout=60", NULL });
+        ck_ok(p2pi_swarm_layout(swarms[i]));
+    }
+    ck_ok(office_open(&office, swarms[0]));
+    office.on_log = config_of(swarms[0], &said).on_log;
+    office.user = &said;
+    said.log[0] = '\0';
+    meddle = NULL;
+}
+
+static void
+close_sites(void)
+{
+    office_close(&office);
+    for (int i = 0; i < OFFICE_NODES; i++)
+        p2p_swarm_destroy(&swarms[i]);
+}
+
+static void
+start(uint32_t first, uint32_t last)
+{
+    for (uint32_t rank = first; rank <= last; rank++) {
+        office.swarm = swarms[rank];
+        ck_ok(office_start(&office, rank));
+    }
+}
+
+static int
+have_reached(uint32_t round)
+{
+    for (int i = 0; i < OFFICE_NODES; i++)
+        if (office.machine[i] != NULL && p2pi_machine_look(office.machine[i]).end == P2P_END_NONE &&
+            p2pi_machine_look(office.machine[i]).round < round)
+            return 0;
+    return 1;
+}
+
+static void
+step(void)
+{
+    p2pi_header h;
+    message l;
+
+    office_wait(&office, office.now + (office.count > 0 ? 0.01 : 0.25));
+    if (office.count == 0)
+        return;
+    l = office_take(&office, 0);
+    if (meddle == NULL || p2pi_header_read(&h, l.packet->bytes, l.packet->len) != P2P_OK || h.kind != P2PI_COLUMNS ||
+        meddle(&l))
+        office_deliver(&office, &l);
+    office_tear(&l);
+}
+
+static void
+run_to(uint32_t round)
+{
+    while (!have_reached(round) && office.now < 1000)
+        step();
+    ck_said(&said, have_reached(round), "round %u is not reached", round);
+}
+
+/* The gradient of the pooled table vanishes at the result of each node. scale NULL: the scaling of node 0 counts. */
+static void
+check_optimum(const char *scale)
+{
+    const size_t rows[] = { 3, 2, 3 };
+    p2p_problem *problem;
+    p2p_data *all;
+    char path[96];
+    double g[15];
+
+    write_text("all.csv", pooled_table);
+    snprintf(path, sizeof path, "csv:" OPTIONS "%s:all.csv", scale != NULL ? scale : "none");
+    ck_ok(scale != NULL ? p2p_data_read(&all, path, NULL)
+                        : p2p_data_read_as(&all, path, p2p_data_schema(p2pi_machine_data(office.machine[0]))));
+    ck_ok(p2p_problem_new(&problem, PROBLEM, all, P2P_F64, 0, 1, 1));
+    for (int i = 0; i < OFFICE_NODES; i++) {
+        ck_assert_str_eq(p2pi_machine_look(office.machine[i]).message, "");
+        ck_assert_mem_eq(p2p_data_schema(p2pi_machine_data(office.machine[i]))->site_rows, rows, sizeof rows);
+        ck_ok(p2p_problem_grad(problem, p2pi_machine_solution(office.machine[i]), NULL, 0,
+                               (p2p_vec){ g, 15, P2P_F64 }));
+        for (int k = 0; k < 15; k++)
+            ck_said(&said, fabs(g[k]) < 1e-7, "node %d: gradient %g", i, g[k]);
+    }
+    p2p_problem_destroy(&problem);
+    p2p_data_destroy(&all);
+}
+
+static void
+check_failure(uint32_t rank, const char *part)
+{
+    const char *message = p2pi_machine_look(office.machine[rank]).message;
+
+    ck_assert_msg(strstr(message, part) != NULL, "node %u: \"%s\"", rank, message);
+}
+
+static int
+lose_at_first(message *l)
+{
+    return office.now > 3 + 4 * l->to;
+}
+
+START_TEST(sites_reach_the_pooled_model)
+{
+    static const char *const topologies[] = { "topology=path", "topology=star", "topology=complete" };
+    const char *scale = _i % 2 ? "range" : "standard";
+
+    describe_sites(topologies[_i % 3], scale);
+    meddle = _i >= 3 ? lose_at_first : NULL;
+    start(0, 2);
+    run_to(UINT32_MAX);
+    check_optimum(scale);
+    ck_assert_ptr_null(strstr(said.log, "do not contain"));
+}
+END_TEST
+
+/* Each site restarts during the handshakes, at each stage of the pooling, and in the rounds. */
+START_TEST(a_site_restarts)
+{
+    static const int steps[] = { 8, 14, 18, 21, 24, 27, 200 };
+    const uint32_t rank = (uint32_t)_i % 3;
+
+    describe_sites("topology=complete", "standard");
+    start(0, 2);
+    for (int i = 0; i < steps[_i / 3]; i++)
+        step();
+    office_kill(&office, rank);
+    start(rank, rank);
+    run_to(UINT32_MAX);
+    check_optimum("standard");
+}
+END_TEST
+
+static void
+run_with_late_site(const char *table)
+{
+    describe_sites("topology=path", "standard");
+    for (int i = 0; i < 2; i++) {
+        swarms[i]->layout->vacant[2] = 1;
+        swarms[i]->layout->parent[2] = P2PI_CUT_OFF;
+    }
+    write_text("2.csv", table);
+    start(0, 1);
+    run_to(20);
+    start(2, 2);
+    run_to(UINT32_MAX);
+}
+
+START_TEST(a_late_site_takes_the_scaling_of_the_swarm)
+{
+    run_with_late_site(tables[2]);
+    check_optimum(NULL);
+    ck_log(&said, "the sums of the swarm do not contain the present rows of this node");
+}
+END_TEST
+
+START_TEST(a_late_site_cannot_add_a_level)
+{
+    run_with_late_site("kind,time,town,dose\noak,1,Kiel,2\n");
+    check_failure(2, "node 2 has the level \"Kiel\" in column \"town\", which the swarm lacks");
+    ck_assert_uint_eq(p2pi_machine_look(office.machine[0]).round, 1000);
+}
+END_TEST
+
+static const struct {
+    const char *data, *table, *message;
+} different[] = {
+    { NULL, "kind,time,dose\noak,1,2\n", "node 2 has no column \"town\", which node 1 has" },
+    { NULL, "kind,time,town,dose,age\noak,1,Ulm,2,3\n", "node 1 has no column \"age\", which node 2 has" },
+    { NULL, "kind,time,town,dose\noak,1,7,2\n",
+      "node 1 has text such as \"Bonn\" in column \"town\", node 2 has numbers" },
+    { NULL, "kind,time,town,dose\n1,1,Ulm,2\n", "in column \"kind\", node 2 has numbers" },
+    { "csv:label=town,missing=mean,scale=range:2.csv", "kind,time,town,dose\noak,1,Ulm,2\n",
+      "node 2 has its labels in column \"town\", node 1 in column \"kind\"" },
+    { "csv:" OPTIONS "none:2.csv", "kind,time,town,dose\noak,1,Ulm,2\n", "differ in the data option scale" },
+    { "2.csv", "oak,5,Ulm,2\n", "node 2 has a table without a header, node 1 has a table with a header" },
+};
+
+START_TEST(all_sites_learn_a_difference)
+{
+    describe_sites("topology=path", "range");
+    write_text("2.csv", different[_i].table);
+    if (different[_i].data != NULL)
+        strcpy(swarms[2]->values.data.s, different[_i].data);
+    start(0, 2);
+    run_to(UINT32_MAX);
+    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
+        check_failure(rank, different[_i].message);
+}
+END_TEST
+
+START_TEST(a_missing_site_ends_the_wait_for_its_columns)
+{
+    describe_sites("topology=path", "range");
+    start(0, 1);
+    for (int i = 0; i < 20; i++)
+        step();
+    office_kill(&office, 1);
+    run_to(UINT32_MAX);
+    check_failure(0, "after 60 s: the columns of other sites");
+}
+END_TEST
+
+START_TEST(names_of_rows_stay_at_their_site)
+{
+    describe_sites("topology=path", "range");
+    write_text("0.csv", "kind,name\n1,a\n1,b\n1,c\n1,d\n1,e\n1,f\n1,g\n1,h\n1,i\n1,j\n");
+    ck_fails(office_start(&office, 0), P2P_EINVAL, "10 different texts in 10 rows, which other sites would receive");
+}
+END_TEST
+
+/* ---- wrong messages */
+
+static int
+equivocate(message *l)
+{
+    if (l->from == 0 && l->to == 2 && l->packet->len > P2PI_HEADER_BYTES)
+        l->packet->bytes[l->packet->len - 3] ^= 1;
+    return 1;
+}
+
+START_TEST(sites_with_different_results_do_not_start)
+{
+    describe_sites("topology=complete", "standard");
+    meddle = equivocate;
+    start(0, 2);
+    run_to(UINT32_MAX);
+    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
+        check_failure(rank, "it uses other columns or other sums");
+}
+END_TEST
+
+static size_t damaged_byte, damaged_len;
+static uint32_t damager;
+
+static int
+damage(message *l)
+{
+    if (l->from == damager && l->packet->len > P2PI_HEADER_BYTES + damaged_byte) {
+        damaged_len = l->packet->len - P2PI_HEADER_BYTES;
+        l->packet->bytes[P2PI_HEADER_BYTES + damaged_byte] ^= damaged_byte % 2 ? 0xff : 0x01;
+    }
+    return 1;
+}
+
+/* A wrong byte in a sum or in the result is refused, or all nodes that begin use the same valid schema. */
+START_TEST(any_wrong_byte_is_survived)
+{
+    damager = _i == 0 ? 0 : 2;
+    for (damaged_byte = 0, damaged_len = 1; damaged_byte < damaged_len; damaged_byte++) {
+        if (damaged_byte > 0)
+            close_sites();
+        describe_sites("topology=path", "standard");
+        meddle = damage;
+        start(0, 2);
+        run_to(1);
+        for (int i = 1; i < OFFICE_NODES && p2pi_machine_look(office.machine[i]).round > 0; i++)
+            for (size_t k = 0; k < 3; k++) {
+                const p2p_column *a = &p2p_data_schema(p2pi_machine_data(office.machine[0]))->columns[k];
+                const p2p_column *b = &p2p_data_schema(p2pi_machine_data(office.machine[i]))->columns[k];
+
+                ck_assert(a->offset == b->offset && a->spread == b->spread && a->spread > 0 &&
+                          a->level_count == b->level_count);
+            }
+    }
+    ck_assert_uint_gt(damaged_len, 100);
+}
+END_TEST
+
+Suite *
+column_statistics_suite(void)
+{
+    Suite *suite = suite_create("column_statistics");
+    TCase *tc = tcase_create("sites");
+
+    tcase_add_checked_fixture(tc, enter_folder, leave_folder);
+    tcase_add_checked_fixture(tc, NULL, close_sites);
+    tcase_add_loop_test(tc, sites_reach_the_pooled_model, 0, 6);
+    tcase_add_loop_test(tc, a_site_restarts, 0, 21);
+    tcase_add_test(tc, a_late_site_takes_the_scaling_of_the_swarm);
+    tcase_add_test(tc, a_late_site_cannot_add_a_level);
+    tcase_add_loop_test(tc, all_sites_learn_a_difference, 0, COUNT(different));
+    tcase_add_test(tc, a_missing_site_ends_the_wait_for_its_columns);
+    tcase_add_test(tc, names_of_rows_stay_at_their_site);
+    tcase_add_test(tc, sites_with_different_results_do_not_start);
+    tcase_add_loop_test(tc, any_wrong_byte_is_survived, 0, 2);
+    suite_add_tcase(suite, tc);
+    return suite;
+}

@@ -1,0 +1,137 @@
+/* News of edges: versions decide, and who is out of reach is said in words. */
+#include "node/membership/link_state.h"
+#include "swarms.h"
+
+#include <stdio.h>
+
+enum { NODES = 8 };
+
+static p2p_swarm *swarm;
+static p2pi_arena *arena;
+static p2pi_node_state nodes[NODES];
+static p2pi_link_state *news[NODES];
+static char lost_by[NODES][64];
+
+static void
+on_log(void *user, int level, size_t rank, const char *line)
+{
+    const char *lost = strstr(line, "failed: ");
+
+    (void)user, (void)level;
+    snprintf(lost_by[rank], sizeof *lost_by, "%s", lost != NULL ? lost + 8 : "");
+}
+
+/* No neighbour takes part, so nothing is sent. */
+static void
+setup(void)
+{
+    static const p2pi_edge_state absent[2];
+
+    swarm = swarm_of(NODES, (const char *const[]){ "topology=ring", NULL });
+    ck_ok(p2pi_swarm_layout(swarm));
+    ck_ok(p2pi_arena_new(&arena));
+    for (uint32_t i = 0; i < NODES; i++) {
+        nodes[i] = (p2pi_node_state){ .swarm = swarm,
+                                      .layout = swarm->layout,
+                                      .near = p2p_topology_at(swarm->layout->topology, i),
+                                      .rank = i,
+                                      .arena = arena,
+                                      .on_log = on_log,
+                                      .edges = absent };
+        news[i] = p2pi_link_state_new(&nodes[i], p2pi_outbox_new(&nodes[i], 0), &nodes[i].graph);
+        lost_by[i][0] = '\0';
+    }
+}
+
+static void
+teardown(void)
+{
+    for (size_t i = 0; i < NODES; i++)
+        p2pi_link_state_free(news[i]);
+    p2pi_arena_destroy(&arena);
+    p2p_swarm_destroy(&swarm);
+}
+
+/* All nodes receive the update. Returns the change at node 0. */
+static p2pi_change
+take(uint32_t low, uint32_t high, uint32_t version, int up)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    const p2pi_node_message message = { .header.payload =
+                                            p2pi_edge_write(bytes, &(p2pi_edge){ low, high, version, up, 0 }),
+                                        .payload = bytes };
+
+    for (size_t i = 1; i < NODES; i++)
+        p2pi_link_state_take(news[i], &message);
+    return p2pi_link_state_take(news[0], &message);
+}
+
+static void
+expect_reach(uint32_t from, size_t count, const char *lost)
+{
+    ck_assert_uint_eq(nodes[from].graph.reached, count);
+    ck_assert_str_eq(lost_by[from], lost);
+}
+
+/* Node 0 reports that its edge to node 1 is down, with exactly this version. */
+static void
+expect_version(uint32_t version)
+{
+    p2pi_link_state_spread(news[0], 0, 0);
+    ck_assert_int_eq(take(0, 1, version, 0), P2PI_NO_CHANGE);
+    ck_assert_int_eq(take(0, 1, version + 1, 0), P2PI_ACCEPTED);
+}
+
+START_TEST(reach_follows_the_news)
+{
+    expect_reach(0, 8, "");
+    ck_assert_int_eq(take(2, 3, 1, 0), P2PI_ACCEPTED);
+    expect_reach(0, 8, "");
+    ck_assert_int_eq(take(3, 4, 1, 0), P2PI_ACCEPTED);
+    expect_reach(0, 7, "3");
+    expect_reach(3, 1, "0-2, 4-7");
+    ck_assert_int_eq(take(6, 7, 1, 0), P2PI_ACCEPTED);
+    ck_assert_uint_eq(nodes[0].graph.down, 3);
+    expect_reach(0, 4, "3-6");
+    ck_assert_int_eq(take(3, 4, 2, 1), P2PI_ACCEPTED);
+    ck_assert_uint_eq(nodes[0].graph.down, 2);
+    expect_reach(0, 4, "3-6");
+    ck_assert_int_eq(take(2, 3, 2, 1), P2PI_ACCEPTED);
+    expect_reach(0, 8, "");
+    ck_assert_uint_eq(nodes[0].graph.down, 1);
+}
+END_TEST
+
+START_TEST(old_news_are_not_fresh)
+{
+    expect_version(1);
+    ck_assert_int_eq(take(0, 1, 4, 0), P2PI_ACCEPTED);
+    ck_assert_int_eq(take(0, 1, 4, 0), P2PI_NO_CHANGE);
+    ck_assert_int_eq(take(0, 1, 3, 1), P2PI_NO_CHANGE);
+    ck_assert_uint_eq(nodes[0].graph.down, 1);
+    expect_version(5);
+    ck_assert_int_eq(take(0, 7, 1, 1), P2PI_ACCEPTED);
+    ck_assert_uint_eq(nodes[0].graph.down, 1);
+}
+END_TEST
+
+START_TEST(edges_that_are_not_there_are_refused)
+{
+    ck_assert_int_eq(take(0, 4, 1, 0), P2PI_INVALID);
+    ck_assert_str_eq(p2p_last_error(), "edge 0-4: not in the topology");
+}
+END_TEST
+
+Suite *
+link_state_suite(void)
+{
+    Suite *suite = suite_create("edge news");
+    TCase *tc = tcase_create("news");
+
+    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_test(tc, reach_follows_the_news);
+    tcase_add_test(tc, old_news_are_not_fresh);
+    tcase_add_test(tc, edges_that_are_not_there_are_refused);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
