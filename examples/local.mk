@@ -1,6 +1,8 @@
 # Scripts use the tool, the programs the library alone; tests run all of them.
 EXTRA_DIST += %D%/by-hand.sh %D%/compare-compressors.sh %D%/fashion.sh %D%/own-method.sh
-check_PROGRAMS += embed factorise factorise-alone federated game network rule sensors thermometer
+example_programs = embed factorise factorise-alone federated game network rule sensors thermometer
+check_PROGRAMS += $(example_programs)
+tests/examples.log: $(example_programs) $(check_SCRIPTS)
 embed_SOURCES = %D%/embed.c
 embed_CPPFLAGS = -I$(top_srcdir)/include
 embed_CFLAGS = $(P2P_CFLAGS)

@@ -6,8 +6,21 @@ AM_TESTS_ENVIRONMENT = CK_TAP=1; export CK_TAP; \
 	PYTHON='$(PYTHON)'; export PYTHON; \
 	SRCDIR=$(abs_top_srcdir); export SRCDIR; \
 	BUILDDIR=$(abs_top_builddir); export BUILDDIR;
-LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
+AM_COLOR_TESTS = no
+LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(top_srcdir)/tools/run-suite $(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
 SH_LOG_DRIVER = $(LOG_DRIVER)
+
+# `make test T=NAME` builds and runs one suite, such as T=compress or T=man. T may have several names.
+.PHONY: test
+test:
+	@logs=$$($(top_srcdir)/tools/select-suites "$(T)" $(TEST_LOGS)) && rm -f $$logs && $(MAKE) -s $$logs && \
+		$(top_srcdir)/tools/summary $$(echo $$logs | sed 's/\.log/.trs/g')
+
+# The log of a script depends on the programs that the script runs.
+script_logs = $(dist_check_SCRIPTS:.sh=.log)
+$(script_logs): $(bin_PROGRAMS) json_value$(EXEEXT)
+%D%/results.log: message_digests$(EXEEXT)
+%D%/python.log %D%/web.log: $(python_DATA)
 
 # One program per module: NAME_SOURCES, then TESTS. They see the internals through libcore.la.
 check_LTLIBRARIES += libunit.la

@@ -1,6 +1,6 @@
-# A case is a folder of tests/cli/cases; run-cases.sh says what it may hold.
-dist_check_SCRIPTS += %D%/run-cases.sh
-TESTS += %D%/run-cases.sh
+# A case is a folder of tests/cli/cases; cli.sh says what it may hold.
+dist_check_SCRIPTS += %D%/cli.sh
+TESTS += %D%/cli.sh
 EXTRA_DIST += %D%/cases
 
 check_PROGRAMS += json_value
@@ -11,3 +11,4 @@ json_value_LDADD = $(JANSSON_LIBS)
 check_PROGRAMS += notify_listen
 notify_listen_SOURCES = %D%/notify_listen.c
 notify_listen_CFLAGS = $(P2P_CFLAGS)
+%D%/cli.log: notify_listen$(EXEEXT) simulation$(EXEEXT)

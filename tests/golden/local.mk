@@ -41,3 +41,4 @@ EXTRA_DIST += \
 	%D%/training \
 	%D%/vi
 TESTS += %D%/golden.sh
+%D%/golden.log: %D%/golden-run$(EXEEXT)

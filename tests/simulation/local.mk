@@ -14,6 +14,7 @@ simulation_LDADD = libcore.la
 simulation_LDFLAGS = $(world_ldflags)
 
 once += %D%/simulate.sh
+%D%/simulate.log: simulation$(EXEEXT)
 .PHONY: simulate
 simulate: simulation$(EXEEXT)
 	@DURATION=$${DURATION:-120} SRCDIR=$(srcdir) BUILDDIR=. $(srcdir)/%D%/simulate.sh
