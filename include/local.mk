@@ -20,5 +20,6 @@ p2poptinclude_HEADERS += \
 	include/p2popt/suggestion.h \
 	include/p2popt/swarm.h \
 	include/p2popt/topology.h \
+	include/p2popt/units.h \
 	include/p2popt/vector.h \
 	include/p2popt/version.h

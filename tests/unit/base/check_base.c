@@ -9,15 +9,16 @@ Suite *lanczos_suite(void);
 Suite *random_suite(void);
 Suite *spec_suite(void);
 Suite *symmetric_suite(void);
+Suite *units_suite(void);
 Suite *vector_suite(void);
 Suite *version_suite(void);
 
 int
 main(void)
 {
-    Suite *suites[] = { random_suite(),  spec_suite(),    vector_suite(),    file_suite(), array_suite(),
-                        decimal_suite(), lanczos_suite(), symmetric_suite(), fail_suite(),
-                        version_suite() };
+    Suite *suites[] = { random_suite(), spec_suite(),    vector_suite(),  file_suite(),
+                        array_suite(),  decimal_suite(), lanczos_suite(), symmetric_suite(),
+                        fail_suite(),   units_suite(),   version_suite() };
 
     return run_suites(sizeof suites / sizeof *suites, suites);
 }

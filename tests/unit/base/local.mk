@@ -10,6 +10,7 @@ check_base_SOURCES = \
 	%D%/check_random.c \
 	%D%/check_spec.c \
 	%D%/check_symmetric.c \
+	%D%/check_units.c \
 	%D%/check_vector.c \
 	%D%/check_version.c
 check_base_CPPFLAGS = $(unit_cppflags)

@@ -1,0 +1,147 @@
+/* Times, sizes and rates as text. */
+#include "runner.h"
+
+#include <math.h>
+#include <p2popt/units.h>
+#include <string.h>
+
+typedef struct {
+    p2p_quantity kind;
+    const char *text;
+    double value;
+} example;
+
+static const example accepted[] = {
+    { P2P_TIME, "10", 10 },
+    { P2P_TIME, "10s", 10 },
+    { P2P_TIME, "30ms", 0.03 },
+    { P2P_TIME, "0.3ms", 0.0003 },
+    { P2P_TIME, "50us", 5e-5 },
+    { P2P_TIME, "50µs", 5e-5 },
+    { P2P_TIME, "50μs", 5e-5 },
+    { P2P_TIME, "7ns", 7e-9 },
+    { P2P_TIME, "5min", 300 },
+    { P2P_TIME, "1.1h", 3960 },
+    { P2P_TIME, "1d", 86400 },
+    { P2P_TIME, "1e-3 s", 0.001 },
+    { P2P_TIME, "0", 0 },
+    { P2P_SIZE, "100", 100 },
+    { P2P_SIZE, "64kB", 64000 },
+    { P2P_SIZE, "64KB", 64000 },
+    { P2P_SIZE, "4MiB", 4194304 },
+    { P2P_SIZE, "4.1MB", 4100000 },
+    { P2P_SIZE, "1TiB", 0x1p40 },
+    { P2P_SIZE, "8kbit", 1000 },
+    { P2P_BITS, "12", 12 },
+    { P2P_BITS, "1kB", 8000 },
+    { P2P_BITS, "2Mbit", 2e6 },
+    { P2P_RATE, "1e6", 1e6 },
+    { P2P_RATE, "10Mbps", 1.25e6 },
+    { P2P_RATE, "56kbps", 7000 },
+    { P2P_RATE, "1mbit", 125000 },
+    { P2P_RATE, "1Mbit", 125000 },
+    { P2P_RATE, "1gbit/s", 1.25e8 },
+    { P2P_RATE, "9600bit", 1200 },
+    { P2P_RATE, "9600bps", 1200 },
+    { P2P_RATE, "4MiB", 4194304 },
+    { P2P_RATE, "1MB/s", 1e6 },
+    { P2P_RATE, "8 Mbit/s", 1e6 },
+    { P2P_TIME, "0.12345678901234566", 0.12345678901234566 },
+};
+
+START_TEST(texts_give_exact_values)
+{
+    double value = -1;
+
+    ck_assert_int_eq(p2p_quantity_parse(accepted[_i].kind, "x", accepted[_i].text, &value), P2P_OK);
+    ck_assert_msg(value == accepted[_i].value, "%s gives %.17g", accepted[_i].text, value);
+}
+END_TEST
+
+static void
+assert_refused(p2p_quantity kind, const char *text, const char *reason)
+{
+    double value = -1;
+
+    ck_assert_msg(p2p_quantity_parse(kind, "--x", text, &value) == P2P_EPARSE, "%s is accepted", text);
+    ck_assert(value == -1);
+    ck_assert_msg(strstr(p2p_last_error(), reason) != NULL, "%s", p2p_last_error());
+}
+
+START_TEST(every_kind_refuses_malformed_numbers)
+{
+    static const char *const texts[] = { "",      " ",   "s",    "B",  "-1",   "-0",  "nan", "inf",
+                                         "1e999", "1,5", "0x10", "1 ", "1  s", "1s ", "1m",  "1M" };
+
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        assert_refused((p2p_quantity)_i, texts[i], "expected a ");
+}
+END_TEST
+
+START_TEST(wrong_units_are_refused)
+{
+    static const char *const ambiguous[] = { "1Mb", "1mb", "1kb", "1b", "1mB", "1Mb/s", "1mbps", "1gbps", "1MBps" };
+
+    for (size_t i = 0; i < sizeof ambiguous / sizeof *ambiguous; i++) {
+        assert_refused(P2P_RATE, ambiguous[i], "Mbit for bits or MB for bytes");
+        assert_refused(P2P_SIZE, ambiguous[i], "Mbit for bits or MB for bytes");
+    }
+    assert_refused(P2P_SIZE, "10ms", "--x 10ms: expected a size");
+    assert_refused(P2P_SIZE, "1MB/s", "expected a size");
+    assert_refused(P2P_SIZE, "1Mbps", "expected a size");
+    assert_refused(P2P_RATE, "10ms", "expected a rate");
+    assert_refused(P2P_TIME, "1MB", "expected a time");
+    assert_refused(P2P_TIME, "1e308d", "expected a time");
+    assert_refused(P2P_SIZE, "1e300PB", "expected a size");
+}
+END_TEST
+
+static const example printed[] = {
+    { P2P_TIME, "0 s", 0 },           { P2P_TIME, "50 us", 5e-5 },       { P2P_TIME, "999 ms", 0.9994 },
+    { P2P_TIME, "1 s", 0.9996 },      { P2P_TIME, "90 s", 90 },          { P2P_TIME, "2.5 min", 150 },
+    { P2P_TIME, "24 h", 86400 },      { P2P_TIME, "7 d", 604800 },       { P2P_TIME, "-30 ms", -0.03 },
+    { P2P_TIME, "-", NAN },           { P2P_SIZE, "-", INFINITY },       { P2P_SIZE, "0 B", 0 },
+    { P2P_SIZE, "4.19 MB", 0x1p22 },  { P2P_SIZE, "1 MB", 999999 },      { P2P_BITS, "812 bit", 812 },
+    { P2P_BITS, "40.5 kbit", 40500 }, { P2P_RATE, "10 Mbit/s", 1.25e6 },
+};
+
+START_TEST(values_have_three_digits_and_a_fitting_unit)
+{
+    const p2p_quantity_text text = p2p_quantity_format(printed[_i].kind, printed[_i].value);
+
+    ck_assert_str_eq(text.s, printed[_i].text);
+}
+END_TEST
+
+START_TEST(the_parser_accepts_the_output)
+{
+    for (double value = 1e-15; value < 1e25; value *= 1.07) {
+        const p2p_quantity_text text = p2p_quantity_format((p2p_quantity)_i, value);
+        double read = -1;
+
+        ck_assert_int_eq(p2p_quantity_parse((p2p_quantity)_i, "x", text.s, &read), P2P_OK);
+        ck_assert_msg(fabs(read - value) <= 0.005 * value, "%g gives %s", value, text.s);
+    }
+}
+END_TEST
+
+Suite *units_suite(void);
+
+Suite *
+units_suite(void)
+{
+    Suite *suite = suite_create("units");
+    TCase *all = tcase_create("units"), *comma = tcase_create("locale");
+
+    tcase_add_loop_test(all, texts_give_exact_values, 0, sizeof accepted / sizeof *accepted);
+    tcase_add_loop_test(all, every_kind_refuses_malformed_numbers, 0, P2P_RATE + 1);
+    tcase_add_test(all, wrong_units_are_refused);
+    tcase_add_loop_test(all, values_have_three_digits_and_a_fitting_unit, 0, sizeof printed / sizeof *printed);
+    tcase_add_loop_test(all, the_parser_accepts_the_output, 0, P2P_RATE + 1);
+    suite_add_tcase(suite, all);
+    tcase_add_checked_fixture(comma, take_decimal_comma, leave_decimal_comma);
+    tcase_add_loop_test(comma, texts_give_exact_values, 0, sizeof accepted / sizeof *accepted);
+    tcase_add_loop_test(comma, values_have_three_digits_and_a_fitting_unit, 0, sizeof printed / sizeof *printed);
+    suite_add_tcase(suite, comma);
+    return suite;
+}
