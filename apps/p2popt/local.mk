@@ -65,7 +65,6 @@ p2popt_SOURCES = \
 	%D%/run/failed_sites.c %D%/run/failed_sites.h \
 	%D%/run/failure_reasons.c %D%/run/failure_reasons.h \
 	%D%/run/folder_lock.c %D%/run/folder_lock.h \
-	%D%/run/fork_server.c %D%/run/fork_server.h \
 	%D%/run/iterates.c %D%/run/iterates.h \
 	%D%/run/local_swarm.c %D%/run/local_swarm.h \
 	%D%/run/monitor.c %D%/run/monitor.h \
@@ -113,10 +112,10 @@ p2popt_SOURCES = \
 	%D%/web/web_access.c %D%/web/web_access.h \
 	%D%/web/web_files.c %D%/web/web_files.h \
 	%D%/web/web_page.c %D%/web/web_page.h
-# Of the library, the tool sees the installed headers only.
-p2popt_CPPFLAGS = -I$(top_srcdir)/include -I$(top_srcdir)/apps/p2popt
+# Of the library, the tool sees the installed headers and src/base/os only.
+p2popt_CPPFLAGS = -I$(top_srcdir)/include -I$(top_srcdir)/apps/p2popt $(os_cppflags)
 p2popt_CFLAGS = $(P2P_CFLAGS) $(BLAS_CFLAGS) $(SODIUM_CFLAGS) $(JANSSON_CFLAGS) $(CZMQ_CFLAGS) $(ZMQ_CFLAGS) $(LAPACKE_CFLAGS) $(MICROHTTPD_CFLAGS)
-p2popt_LDADD = libp2popt.la $(BLAS_LIBS) $(SODIUM_LIBS) $(JANSSON_LIBS) $(CZMQ_LIBS) $(ZMQ_LIBS) $(LAPACKE_LIBS) $(MICROHTTPD_LIBS)
+p2popt_LDADD = libp2popt.la libos.la $(BLAS_LIBS) $(SODIUM_LIBS) $(JANSSON_LIBS) $(CZMQ_LIBS) $(ZMQ_LIBS) $(LAPACKE_LIBS) $(MICROHTTPD_LIBS)
 
 # Where systemd looks for the units of a package, below the same prefix.
 systemdunitdir = $(prefix)/lib/systemd/system

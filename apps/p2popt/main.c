@@ -3,14 +3,11 @@
 
 #include "common/data_file.h"
 #include "config.h"
-#include "run/fork_server.h"
+#include "os_memory.h"
 
 #include <cblas.h>
 #include <errno.h>
 #include <fcntl.h>
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -35,19 +32,6 @@ print_help(FILE *out)
     for (i = 0; commands[i] != NULL; i++)
         fprintf(out, "  %-12s %s\n", commands[i]->name, commands[i]->summary);
     fputs("\np2popt COMMAND --help lists the options of a command. Manual: man p2popt\n", out);
-}
-
-/*
- * A long message is allocated and freed in every round. By default glibc maps such blocks from the system and gives
- * them back, and a quarter of a node's time goes into fresh pages; here freed memory is kept for the next round.
- */
-static void
-keep_freed_memory(void)
-{
-#ifdef __GLIBC__
-    mallopt(M_MMAP_THRESHOLD, 32 << 20);
-    mallopt(M_TRIM_THRESHOLD, 512 << 20);
-#endif
 }
 
 /*
@@ -91,12 +75,12 @@ main(int argc, char **argv)
 {
     size_t i;
 
-    fork_server_enter(&argc, argv);
     /* A write beyond the file size limit then fails with EFBIG, like a write to a full disk. */
     signal(SIGXFSZ, SIG_IGN);
     fill_standard_descriptors();
     allow_many_files();
-    keep_freed_memory();
+    /* ZeroMQ allocates long messages in every round. New pages for each would take a quarter of the time of a node. */
+    p2pi_os_keep_freed_memory();
     /* Several nodes share a machine, and results must not depend on the number of its processors. */
     openblas_set_num_threads(1);
     p2p_reading_observe(data_file_progress, NULL);

@@ -5,11 +5,11 @@
 #include "base/arena.h"
 
 #include "base/fail.h"
+#include "base/os/os_memory.h"
 
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 
 enum { LINE = 64, LONG = 1024, MAPPED = 1 << 17, HUGE_PAGE = 1 << 21 };
 
@@ -59,12 +59,10 @@ static void *
 map_zeros(size_t bytes)
 {
     const size_t small = bytes / 4 < HUGE_PAGE ? bytes / 4 / MAPPED * MAPPED : HUGE_PAGE;
-    char *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    char *memory = p2pi_os_map_zeros(bytes);
 
-    if (memory == MAP_FAILED)
-        return NULL;
-    if (bytes > HUGE_PAGE)
-        madvise(memory + small, bytes - small, MADV_HUGEPAGE);
+    if (memory != NULL && bytes > HUGE_PAGE)
+        p2pi_os_prefer_huge_pages(memory + small, bytes - small);
     return memory;
 }
 
@@ -125,7 +123,7 @@ p2pi_arena_destroy(p2pi_arena **self)
     for (b = (*self)->blocks; b != NULL; b = next) {
         next = b->next;
         if (is_mapped(b->size))
-            munmap(b, b->size);
+            p2pi_os_unmap(b, b->size);
         else
             free(b);
     }

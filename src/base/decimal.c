@@ -4,7 +4,6 @@
  *
  * Source: Clinger, "How to read floating point numbers accurately", PLDI 1990.
  */
-#define _GNU_SOURCE /* strtod_l */
 #include "base/decimal.h"
 
 #include <limits.h>
@@ -48,9 +47,10 @@ scan_exponent(const char *at, ptrdiff_t *exponent)
 __attribute__((noinline)) static double
 slow(const char *text)
 {
-    locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
-    double value = strtod_l(text, NULL, plain);
+    locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0), before = uselocale(plain);
+    double value = strtod(text, NULL);
 
+    uselocale(before);
     freelocale(plain);
     return value;
 }

@@ -28,6 +28,15 @@ libcore_la_SOURCES += \
 	%D%/numeric/sum.h \
 	%D%/numeric/symmetric.c %D%/numeric/symmetric.h
 
+# The calls beyond POSIX. The library exports none of them, so the programs link their own copy.
+noinst_LTLIBRARIES += libos.la
+libos_la_SOURCES = \
+	%D%/os/os_descriptor.c %D%/os/os_descriptor.h \
+	%D%/os/os_memory.c %D%/os/os_memory.h \
+	%D%/os/os_process.c %D%/os/os_process.h
+libcore_la_LIBADD += libos.la
+os_cppflags = -I$(top_srcdir)/%D%/os
+
 # Kernels of all modules: they want the vectoriser. Automake puts CFLAGS last, so -O3 must take the place of its -O2.
 noinst_LTLIBRARIES += libkernels.la
 libkernels_la_SOURCES = \

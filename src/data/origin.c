@@ -1,8 +1,8 @@
-#define _GNU_SOURCE /* memfd_create */
 #include "data/origin.h"
 
 #include "base/fail.h"
 #include "base/file.h"
+#include "base/os/os_descriptor.h"
 #include "base/text.h"
 #include "data/formats/lines.h"
 
@@ -11,7 +11,6 @@
 #include <p2popt/suggestion.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -169,12 +168,12 @@ p2pi_origin_open(p2pi_origin *o)
     memcpy(input->file, input->path, sizeof input->file);
     if (stat(input->path, &s) != 0 || !S_ISFIFO(s.st_mode))
         return P2P_OK;
-    if ((pipe = fopen(input->path, "rbe")) == NULL || (o->copy = memfd_create("data", MFD_CLOEXEC)) < 0 ||
+    if ((pipe = fopen(input->path, "rbe")) == NULL || (o->copy = p2pi_os_memory_file("data")) < 0 ||
         !copy_all(pipe, o->copy))
         st = p2p_fail(P2P_EIO, "%s: the pipe cannot be copied into memory: %s", input->path, strerror(errno));
     if (pipe != NULL)
         fclose(pipe);
-    snprintf(input->file, sizeof input->file, "/proc/%ld/fd/%d", (long)getpid(), o->copy);
+    p2pi_os_descriptor_path(o->copy, input->file, sizeof input->file);
     return st;
 }
 

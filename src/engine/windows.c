@@ -1,6 +1,6 @@
 #include "engine/windows.h"
 
-#include "base/long_memory.h"
+#include "base/os/os_memory.h"
 #include "collective/reduce/root_routes.h"
 
 #include <math.h>
@@ -110,5 +110,5 @@ p2pi_window_close(const p2pi_parts *parts, size_t first, size_t end)
     for (size_t i = first; i < end && end - first < parts->count; i++)
         for (const p2pi_transfer *t = parts->at[i]->comm.hop.opened; t != NULL; t = t->next)
             if (t->out == t->buffer)
-                p2pi_discard_pages(t->buffer, t->bound);
+                p2pi_os_discard_pages(t->buffer, t->bound);
 }

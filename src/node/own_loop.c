@@ -1,7 +1,7 @@
 #include "node/own_loop.h"
 
 #include "base/fail.h"
-#include "base/long_memory.h"
+#include "base/os/os_memory.h"
 #include "base/sized.h"
 
 #include <stdlib.h>
@@ -87,7 +87,7 @@ p2pi_own_loop_ask(p2pi_own_loop *self, const p2pi_machine *machine)
     const p2p_view point = p2p_view_of(stepped.data != NULL ? stepped : self->point);
 
     if (stepped.data != NULL && self->point_is_written)
-        p2pi_discard_pages(self->point.data, point.dim * p2p_dtype_size(point.type));
+        p2pi_os_discard_pages(self->point.data, point.dim * p2p_dtype_size(point.type));
     self->point_is_written = stepped.data == NULL;
     p2p_vec_copy(self->x, point);
     memset(self->awaited, 1, self->layer_count);

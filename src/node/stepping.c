@@ -3,13 +3,13 @@
 
 #include "base/clock.h"
 #include "base/host.h"
+#include "base/os/os_descriptor.h"
 #include "base/sized.h"
 #include "transport/zmq/zmq_link.h"
 
 #include <limits.h>
 #include <math.h>
 #include <stdio.h>
-#include <sys/eventfd.h>
 
 /* Do one piece of work within a turn. `most` and `due` are as in p2pi_drive_step. */
 static p2p_event_kind
@@ -45,14 +45,14 @@ work_in_background(void *node)
     const p2p_event_kind kind = work(self, 0, &due);
 
     if (self->untold != before)
-        eventfd_write(self->news, 1);
+        p2pi_os_event_set(self->news);
     return kind == P2P_EVENT_END ? -1 : kind == P2P_EVENT_WAIT ? due : 0;
 }
 
 p2p_status
 p2pi_stepping_background(p2p_node *self)
 {
-    if ((self->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0)
+    if ((self->news = p2pi_os_event()) < 0)
         return p2p_fail(P2P_EIO, "background thread: no file descriptor");
     return p2pi_turns_background(self->turns, work_in_background, self, p2pi_zmq_fd(self->driver.link));
 }
@@ -169,13 +169,12 @@ p2p_node_step(p2p_node *self, p2p_event *event)
 {
     const p2p_status st = event != NULL ? check_call(self, event, __func__) : p2pi_fail_null(__func__);
     p2p_event now = { .size = sizeof now };
-    eventfd_t count;
 
     if (st != P2P_OK)
         return st;
     P2PI_FOREGROUND(self->turns);
     if (self->news >= 0)
-        eventfd_read(self->news, &count);
+        p2pi_os_event_clear(self->news);
     advance(self, 0, &now);
     return p2pi_sized_write("p2p_event", event, &now, sizeof now);
 }

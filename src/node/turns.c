@@ -2,6 +2,7 @@
 
 #include "base/fail.h"
 #include "base/host.h"
+#include "base/os/os_descriptor.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -9,7 +10,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 /* Turns have tickets. With a plain mutex, a node that always has work would keep other threads out. */
@@ -95,7 +95,7 @@ wake(p2pi_turns *self)
 {
     P2PI_NO_CANCEL;
 
-    eventfd_write(self->wake, 1);
+    p2pi_os_event_set(self->wake);
 }
 
 p2pi_turns *
@@ -117,13 +117,12 @@ run_background(void *argument)
 {
     p2pi_turns *self = argument;
     struct pollfd fds[] = { { .fd = self->wake, .events = POLLIN }, { .fd = self->fd, .events = POLLIN } };
-    eventfd_t count;
 
     for (int wait = -1;; wait = self->pauses > 0 ? -1 : self->work(self->user)) {
         while (wait != 0 && poll(fds, wait < 0 ? 1 : 2, wait) < 0 && errno == EINTR)
             continue;
         if (wait != 0 && fds[0].revents != 0)
-            eventfd_read(self->wake, &count);
+            p2pi_os_event_clear(self->wake);
         if (self->ending)
             return NULL;
     }
@@ -134,7 +133,7 @@ p2pi_turns_background(p2pi_turns *self, p2pi_background_fn *work, void *user, in
 {
     int error;
 
-    if (fd < 0 || (self->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0)
+    if (fd < 0 || (self->wake = p2pi_os_event()) < 0)
         return p2p_fail(P2P_EIO, "background thread: no file descriptor: %s", strerror(errno));
     self->work = work;
     self->user = user;

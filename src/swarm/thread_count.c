@@ -1,10 +1,9 @@
-#define _GNU_SOURCE /* sched_getaffinity */
 #include "swarm/thread_count.h"
 
+#include "base/os/os_process.h"
 #include "swarm/description.h"
 #include "transport/endpoint.h"
 
-#include <sched.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -25,11 +24,10 @@ size_t
 p2pi_swarm_threads(const p2p_swarm *swarm, size_t rank, size_t wanted)
 {
     size_t cores, nodes = 1;
-    cpu_set_t set;
 
     if (wanted > 0 || swarm->values.threads != P2P_AUTO_INT)
         return wanted > 0 ? wanted : (size_t)swarm->values.threads;
-    cores = sched_getaffinity(0, sizeof set, &set) == 0 ? (size_t)CPU_COUNT(&set) : 1;
+    cores = p2pi_os_processors();
     for (size_t i = 0; i < p2p_swarm_size(swarm) && nodes < cores; i++)
         nodes += i != rank && share_host(p2p_swarm_endpoint(swarm, rank), p2p_swarm_endpoint(swarm, i));
     return MIN(cores / nodes, AUTO_MOST);

@@ -143,15 +143,23 @@ are_separate() {
         find /proc/$node/fd \( -lname '/memfd:key*' -o -lname 'pipe:*' \) -exec stat -L -c '%d:%i' {} + | sort -u
     done | sort | uniq -c >held
     # All nodes inherit the pipes of this script.
-    [ "$(grep -c ' 1 --rank' held)" = 34 ] && ! grep -v -e '^ *1 ' -e '^ *34 ' held
+    [ "$(grep -c ' 1 --rank' held)" = 8 ] && ! grep -v -e '^ *1 ' -e '^ *8 ' held
 }
-forked() {
-    "$P2POPT" run --nodes 34 --method dgd:step=0.01 --problem quadratic --rounds 4000000 --quiet >forked.out 2>&1 &
+spawned() {
+    "$P2POPT" run --nodes 8 --method dgd:step=0.01 --problem quadratic --rounds 4000000 --quiet >spawned.out 2>&1 &
     pid=$!
     started="$started $pid"
     wait_for 60 are_separate $pid && kill -TERM $pid || return 1
     ends $pid 120
     is "$status" 0 status
 }
-check "the nodes of two fork servers have their own arguments and descriptors" forked
+check "the nodes of a run have their own arguments and descriptors" spawned
+
+# The run was killed before the node could ask to end with it. The node would wait for its neighbour.
+too_late() {
+    mkfifo reports && exec 8<>reports 9>reports 8<&- && node 0 --report-fd 9 && exec 9>&- || return 1
+    ends $pid 20
+    is "$status" 1 status && is "$(cat 0.err)" "" "standard error"
+}
+check "a node does not start if its run has ended" too_late
 plan

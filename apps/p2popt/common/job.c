@@ -1,9 +1,10 @@
 #include "common/job.h"
 
+#include "os_process.h"
+
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,10 +18,10 @@ job_start(tool_job *self, char *const argv[])
     self->err = tmpfile();
     self->pid = self->out != NULL && self->err != NULL ? fork() : -1;
     if (self->pid == 0) {
-        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        p2pi_os_end_with_parent();
         if (getppid() == parent && dup2(fileno(self->out), STDOUT_FILENO) >= 0 &&
             dup2(fileno(self->err), STDERR_FILENO) >= 0)
-            execv("/proc/self/exe", argv);
+            execv(P2PI_OS_OWN_PROGRAM, argv);
         _exit(127);
     }
     if (self->pid > 0)
@@ -31,19 +32,29 @@ job_start(tool_job *self, char *const argv[])
     return P2P_EIO;
 }
 
+/* User and system time of all children that this process has waited for. */
+static double
+children_seconds(void)
+{
+    struct rusage used;
+
+    getrusage(RUSAGE_CHILDREN, &used);
+    return (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+           1e-6 * (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
+}
+
 size_t
 job_wait(tool_job *jobs, size_t count)
 {
-    struct rusage used;
-    const pid_t pid = wait4(-1, NULL, 0, &used);
+    const double before = children_seconds();
+    const pid_t pid = wait(NULL);
     size_t i = 0;
 
     while (i < count && (pid <= 0 || jobs[i].pid != pid))
         i++;
     if (i < count) {
         jobs[i].pid = 0;
-        jobs[i].cpu_seconds = (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
-                              1e-6 * (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
+        jobs[i].cpu_seconds = children_seconds() - before;
     }
     return i;
 }

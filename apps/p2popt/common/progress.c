@@ -2,13 +2,13 @@
 
 #include "common/command.h"
 #include "common/side_thread.h"
+#include "os_descriptor.h"
 
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 enum { DEPTH_MOST = 4, LINE_SIZE = 512 };
@@ -76,11 +76,10 @@ prepare(void)
 static void
 draw(const char *line)
 {
-    struct winsize size = { 0 };
+    const int width = p2pi_os_terminal_width(STDERR_FILENO);
 
-    ioctl(STDERR_FILENO, TIOCGWINSZ, &size);
     if (display.terminal)
-        fprintf(stderr, "\r\033[K%.*s", size.ws_col > 1 ? size.ws_col - 1 : LINE_SIZE, line);
+        fprintf(stderr, "\r\033[K%.*s", width > 1 ? width - 1 : LINE_SIZE, line);
     else
         fprintf(stderr, "%s\n", line);
     display.drawn = display.terminal;

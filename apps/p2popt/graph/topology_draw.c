@@ -3,6 +3,8 @@
 
 #include "graph/topology_draw.h"
 
+#include "os_descriptor.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -74,7 +76,7 @@ lay_out(const p2p_topology *topology, const char *engine, char *option, int outp
     pid_t child;
     FILE *stream;
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (p2pi_os_pipe(ends) != 0)
         return p2p_fail(P2P_EIO, "%s: no pipe: %s", engine, strerror(errno));
     error = start(&child, engine, option, ends[0], output);
     close(ends[0]);
@@ -107,7 +109,7 @@ topology_draw(const p2p_topology *topology, const char *engine, const char *path
         return p2p_fail(P2P_EINVAL, "--output %s: expected a name that ends with .svg, .png or .pdf", path);
     if (snprintf(temporary, sizeof temporary, "%s.XXXXXX", path) >= (int)sizeof temporary)
         return p2p_fail(P2P_EIO, "%.60s...: the path is too long", path);
-    if ((output = mkostemp(temporary, O_CLOEXEC)) < 0)
+    if ((output = p2pi_os_temporary_file(temporary)) < 0)
         return p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
     st = lay_out(topology, engine, option, output);
     if (st == P2P_OK && (fchmod(output, 0644) != 0 || rename(temporary, path) != 0))

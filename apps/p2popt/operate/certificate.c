@@ -1,27 +1,20 @@
 #include "operate/certificate.h"
 
+#include "os_process.h"
+
 #include <czmq.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 enum { PATH_SIZE = 4096, TEMPORARY_SIZE = PATH_SIZE + 32 };
 
-/* The tool holds key pairs in ordinary memory. The limit alone does not stop a dump to a program such as apport. */
-static void
-forbid_core_dumps(void)
-{
-    setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
-    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
-}
-
 p2p_status
 certificate_new(p2p_identity *identity)
 {
-    forbid_core_dumps();
+    p2pi_os_forbid_core_dumps();
     return p2p_identity_new(identity);
 }
 
@@ -98,9 +91,9 @@ certificate_write(const char *path, const char *name, const p2p_identity *identi
     certificate = zcert_new_from(public_key, secret_key);
     zcert_set_meta(certificate, "name", "%s", name);
     st = save(certificate, identity, path, secret);
-    explicit_bzero(secret_key, sizeof secret_key);
-    explicit_bzero((void *)zcert_secret_key(certificate), sizeof secret_key);
-    explicit_bzero((void *)zcert_secret_txt(certificate), sizeof identity->secret_key);
+    sodium_memzero(secret_key, sizeof secret_key);
+    sodium_memzero((void *)zcert_secret_key(certificate), sizeof secret_key);
+    sodium_memzero((void *)zcert_secret_txt(certificate), sizeof identity->secret_key);
     zcert_destroy(&certificate);
     if (st != P2P_OK && !force)
         certificate_remove(path);
@@ -158,6 +151,6 @@ certificate_read(const char *file, p2p_identity *identity)
     if (strlen(file) > PATH_SIZE - 16)
         return p2p_fail(P2P_EIO, "%.60s...: the name is too long", file);
     snprintf(path, sizeof path, "%s_secret", file);
-    forbid_core_dumps();
+    p2pi_os_forbid_core_dumps();
     return p2p_identity_read(identity, access(path, F_OK) == 0 ? path : file);
 }

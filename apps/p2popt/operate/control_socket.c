@@ -1,8 +1,7 @@
-#include "config.h"
-
 #include "operate/control_socket.h"
 
 #include "operate/node_health.h"
+#include "os_descriptor.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -51,10 +50,9 @@ be_patient(int fd)
 static int
 is_owner(int fd)
 {
-    struct ucred who;
-    socklen_t len = sizeof who;
+    unsigned long user;
 
-    return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &len) == 0 && (who.uid == geteuid() || who.uid == 0);
+    return p2pi_os_peer_user(fd, &user) == 0 && (user == geteuid() || user == 0);
 }
 
 /* Read the description again and go by its keys; the answer says how many there are. */
@@ -117,7 +115,7 @@ serve(void *user)
     control_socket *self = user;
     int fd;
 
-    while ((fd = accept4(self->fd, NULL, NULL, SOCK_CLOEXEC)) >= 0 || errno == EINTR || errno == ECONNABORTED) {
+    while ((fd = p2pi_os_accept(self->fd)) >= 0 || errno == EINTR || errno == ECONNABORTED) {
         if (fd < 0)
             continue;
         attend(self, fd);
@@ -134,7 +132,7 @@ is_stale(const struct sockaddr_un *at)
     int fd, stale;
 
     if (lstat(at->sun_path, &found) != 0 || !S_ISSOCK(found.st_mode) ||
-        (fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) < 0)
+        (fd = p2pi_os_socket(AF_UNIX, SOCK_STREAM)) < 0)
         return 0;
     stale = connect(fd, (const struct sockaddr *)at, sizeof *at) != 0 && errno == ECONNREFUSED;
     close(fd);
@@ -146,7 +144,7 @@ open_socket(control_socket *self)
 {
     const struct sockaddr *at = (const struct sockaddr *)&self->at;
     const mode_t before = umask(0177);
-    int ok = (self->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) >= 0 &&
+    int ok = (self->fd = p2pi_os_socket(AF_UNIX, SOCK_STREAM)) >= 0 &&
              (bind(self->fd, at, sizeof self->at) == 0 ||
               (errno == EADDRINUSE && is_stale(&self->at) && unlink(self->at.sun_path) == 0 &&
                bind(self->fd, at, sizeof self->at) == 0)) &&
@@ -223,7 +221,7 @@ control_socket_ask(const char *endpoint, json_t *request, json_t **answer)
                         endpoint);
     if (st != P2P_OK)
         return st;
-    if ((fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)) < 0 ||
+    if ((fd = p2pi_os_socket(AF_UNIX, SOCK_STREAM)) < 0 ||
         connect(fd, (const struct sockaddr *)&at, sizeof at) != 0) {
         st = p2p_fail(P2P_EIO, "%s: no node answers: %s", path, strerror(errno));
         if (fd >= 0)

@@ -2,6 +2,7 @@
 #include "common/command.h"
 #include "operate/certificate.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -61,7 +62,7 @@ run(int argc, char **argv)
         name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
     if ((st = certificate_new(&identity)) == P2P_OK)
         st = rotate ? certificate_rotate(path, name, &identity) : certificate_write(path, name, &identity, force);
-    explicit_bzero(identity.secret_key, sizeof identity.secret_key);
+    sodium_memzero(identity.secret_key, sizeof identity.secret_key);
     if (st != P2P_OK)
         return command_failure(&keygen_command, st);
     puts(identity.public_key);

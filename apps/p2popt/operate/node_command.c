@@ -14,6 +14,7 @@
 #include "operate/node_model.h"
 #include "operate/node_validation.h"
 #include "operate/service_notify.h"
+#include "os_process.h"
 #include "run/failed_sites.h"
 #include "run/folder_lock.h"
 #include "run/progress_line.h"
@@ -24,6 +25,7 @@
 
 #include <fcntl.h>
 #include <math.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -559,6 +561,17 @@ close_node(node_run *run)
     failed_sites_clear(&run->failed);
 }
 
+/* A node must not outlive p2popt run. If that process has ended already, the pipe of the reports has no reader. */
+static void
+end_with_run(int report_fd)
+{
+    struct pollfd reader = { .fd = report_fd };
+
+    p2pi_os_end_with_parent();
+    if (poll(&reader, 1, 0) > 0)
+        exit(EXIT_RUN);
+}
+
 static int
 run(int argc, char **argv)
 {
@@ -572,8 +585,10 @@ run(int argc, char **argv)
     int status;
 
     read_arguments(&run, argc, argv);
-    if (run.report_fd >= 0)
+    if (run.report_fd >= 0) {
+        end_with_run(run.report_fd);
         progress_quiet();
+    }
     st = run.log != NULL ? log_file_open(run.log) : P2P_OK;
     if (st == P2P_OK)
         st = run_node(&run);

@@ -1,12 +1,12 @@
 #include "operate/node_health.h"
 
 #include "common/json_output.h"
+#include "os_memory.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 /* The node's neighbours, to be freed; NULL without memory. */
 static p2p_neighbour *
@@ -21,21 +21,6 @@ ask(p2p_node *node, p2p_health *health)
     neighbours->size = sizeof *neighbours;
     p2p_node_health(node, health, neighbours, health->neighbours);
     return neighbours;
-}
-
-/* Bytes of memory that the process has; 0: not known. */
-static long long
-resident(void)
-{
-    FILE *statm = fopen("/proc/self/statm", "r");
-    long long pages = 0;
-
-    if (statm == NULL)
-        return 0;
-    if (fscanf(statm, "%*s %lld", &pages) != 1)
-        pages = 0;
-    fclose(statm);
-    return pages * sysconf(_SC_PAGESIZE);
 }
 
 static const char *
@@ -76,7 +61,7 @@ node_health_json(p2p_node *node)
         json_number(h.consensus), "residual", json_number(h.residual), "value", json_number(h.value), "value_round",
         (json_int_t)h.value_round, "bits_sent", (json_int_t)h.bits_sent, "bytes_out", (json_int_t)h.bytes_out,
         "bytes_in", (json_int_t)h.bytes_in, "refusals", (json_int_t)h.refusals, "bad_messages", (json_int_t)h.bad,
-        "resyncs", (json_int_t)h.resyncs, "resident_bytes", (json_int_t)resident(), "neighbours", list);
+        "resyncs", (json_int_t)h.resyncs, "resident_bytes", (json_int_t)p2pi_os_resident_bytes(), "neighbours", list);
     json_add_quality(object, h.accuracy, h.validation_value, h.validation_accuracy);
     return object;
 }
@@ -216,7 +201,7 @@ node_health_metrics(p2p_node *node, size_t *len)
         counter(out, "refusals_total", "Refused nodes and keys.", h.refusals);
         counter(out, "bad_messages_total", "Messages that could not be used.", h.bad);
         counter(out, "resyncs_total", "Number of resynchronisations of all edges.", h.resyncs);
-        gauge(out, "resident_memory_bytes", "Memory of the process.", (double)resident());
+        gauge(out, "resident_memory_bytes", "Memory of the process.", (double)p2pi_os_resident_bytes());
         fclose(out);
     }
     free(neighbours);

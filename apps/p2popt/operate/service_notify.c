@@ -1,7 +1,9 @@
 #include "operate/service_notify.h"
 
 #include "common/command.h"
+#include "os_descriptor.h"
 
+#include <fcntl.h>
 #include <math.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -23,8 +25,9 @@ service_notify(const char *assignments)
     memcpy(to.sun_path, name, len);
     if (*name == '@')
         to.sun_path[0] = '\0'; /* the abstract name space of Linux */
-    if ((fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) < 0)
+    if ((fd = p2pi_os_socket(AF_UNIX, SOCK_DGRAM)) < 0)
         return;
+    fcntl(fd, F_SETFL, O_NONBLOCK);
     (void)sendto(fd, assignments, strlen(assignments), MSG_NOSIGNAL, (const struct sockaddr *)&to,
                  (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len));
     close(fd);

@@ -1,10 +1,9 @@
-#include "config.h"
-
 #include "run/local_swarm.h"
 
 #include "common/command.h"
 #include "operate/certificate.h"
-#include "run/fork_server.h"
+#include "os_descriptor.h"
+#include "os_process.h"
 #include "run/report_pipe.h"
 
 #include <arpa/inet.h>
@@ -13,16 +12,19 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sodium.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { FOLDER_SIZE = 512, PATH_SIZE = FOLDER_SIZE + 64, WHY_SIZE = 1100, BATCH = 32 };
+enum { FOLDER_SIZE = 512, PATH_SIZE = FOLDER_SIZE + 64, WHY_SIZE = 1100 };
+
+extern char **environ;
 
 typedef struct {
     local_swarm *swarm;
@@ -76,7 +78,7 @@ listen_tcp(int *fd, char *endpoint, size_t cap)
     struct sockaddr_in address = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     socklen_t length = sizeof address;
 
-    *fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    *fd = p2pi_os_socket(AF_INET, SOCK_STREAM);
     if (*fd < 0 || bind(*fd, (struct sockaddr *)&address, sizeof address) != 0 || listen(*fd, 128) != 0 ||
         getsockname(*fd, (struct sockaddr *)&address, &length) != 0)
         return p2p_fail(P2P_EIO, "a listening socket on 127.0.0.1: %s", strerror(errno));
@@ -137,7 +139,7 @@ local_swarm_new(local_swarm **out, p2p_swarm *swarm, size_t nodes, const char *t
 /* ---- starting */
 
 /* The nodes inherit their files as descriptors without a name, so a run that is killed leaves no keys on the disk. */
-#define INHERITED "/proc/self/fd/"
+#define INHERITED P2PI_OS_OWN_DESCRIPTORS
 
 static p2p_status
 open_and_unlink(const char *path, int *fd)
@@ -168,15 +170,15 @@ write_key(child *c, int *fd)
                              identity->secret_key);
     p2p_status st = P2P_OK;
 
-    *fd = memfd_create("key", MFD_CLOEXEC);
+    *fd = p2pi_os_memory_file("key");
     if (*fd < 0 || fchmod(*fd, 0600) != 0 || write(*fd, text, (size_t)len) != len)
         st = p2p_fail(P2P_EIO, "node %zu: its key cannot be passed on: %s", c->rank, strerror(errno));
-    explicit_bzero(text, sizeof text);
+    sodium_memzero(text, sizeof text);
     p2p_identity_clear(identity);
     return st;
 }
 
-enum { REPORT_FD, KEY_FD, LISTEN_FD };
+enum { REPORT_FD, KEY_FD, LISTEN_FD, NODE_FDS };
 
 /* The command line of a node, and the texts in it. */
 typedef struct {
@@ -223,35 +225,72 @@ open_descriptors(child *c, int *fds)
     fds[REPORT_FD] = fds[KEY_FD] = -1;
     fds[LISTEN_FD] = c->listen_fd;
     c->listen_fd = -1;
-    if (pipe2(pipe_fd, O_CLOEXEC) != 0)
+    if (p2pi_os_pipe(pipe_fd) != 0)
         return p2p_fail(P2P_EIO, "node %zu: no pipe: %s", c->rank, strerror(errno));
     c->report_fd = pipe_fd[0];
     fds[REPORT_FD] = pipe_fd[1];
     return c->swarm->secured ? write_key(c, &fds[KEY_FD]) : P2P_OK;
 }
 
-/* Start up to BATCH nodes. Batches limit the number of open files. */
-static p2p_status
-start_batch(local_swarm *self, size_t first, const char *log_level, const saving_arguments *saving)
+/*
+ * The node unblocks SIGTERM when it has a handler. SIGINT stays blocked, because Ctrl-C also reaches this process, which
+ * then stops the nodes. Returns 0 or an error number.
+ */
+static int
+spawn_with_blocked_signals(pid_t *pid, char **argv, const posix_spawn_file_actions_t *actions)
 {
-    forked_command commands[BATCH];
-    node_words words[BATCH];
-    p2p_status st = P2P_OK;
-    size_t n;
+    posix_spawnattr_t attributes;
+    sigset_t blocked;
+    int error = posix_spawnattr_init(&attributes);
 
-    for (n = 0; st == P2P_OK && n < BATCH && first + n < self->nodes; n++) {
-        commands[n] = (forked_command){ .argv = words[n].argv };
-        st = open_descriptors(&self->children[first + n], commands[n].fds);
-        write_words(&words[n], &self->children[first + n], commands[n].fds, log_level, saving);
-    }
-    if (st == P2P_OK)
-        st = fork_server_start(commands, n, self->description_fd);
-    for (size_t i = 0; i < n; i++) {
-        self->children[first + i].pid = commands[i].pid;
-        self->running += commands[i].pid != 0;
-        for (int fd = REPORT_FD; fd <= LISTEN_FD; fd++)
-            if (commands[i].fds[fd] >= 0)
-                close(commands[i].fds[fd]);
+    if (error != 0)
+        return error;
+    sigemptyset(&blocked);
+    sigaddset(&blocked, SIGINT);
+    sigaddset(&blocked, SIGTERM);
+    posix_spawnattr_setsigmask(&attributes, &blocked);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+    error = posix_spawn(pid, P2PI_OS_OWN_PROGRAM, actions, &attributes, argv, environ);
+    posix_spawnattr_destroy(&attributes);
+    return error;
+}
+
+/* A descriptor that is duplicated onto itself stays open in the new program. Returns 0 or an error number. */
+static int
+spawn(pid_t *pid, char **argv, int description_fd, const int *fds)
+{
+    posix_spawn_file_actions_t actions;
+    int error = posix_spawn_file_actions_init(&actions);
+
+    if (error != 0)
+        return error;
+    error = posix_spawn_file_actions_adddup2(&actions, description_fd, description_fd);
+    for (int i = 0; error == 0 && i < NODE_FDS; i++)
+        if (fds[i] >= 0)
+            error = posix_spawn_file_actions_adddup2(&actions, fds[i], fds[i]);
+    if (error == 0)
+        error = spawn_with_blocked_signals(pid, argv, &actions);
+    posix_spawn_file_actions_destroy(&actions);
+    return error;
+}
+
+static p2p_status
+start_node(child *c, const char *log_level, const saving_arguments *saving)
+{
+    int fds[NODE_FDS], error;
+    p2p_status st = open_descriptors(c, fds);
+    node_words words;
+    pid_t pid = 0;
+
+    write_words(&words, c, fds, log_level, saving);
+    if (st == P2P_OK && (error = spawn(&pid, words.argv, c->swarm->description_fd, fds)) != 0)
+        st = p2p_fail(P2P_EIO, "node %zu: its process cannot be started: %s", c->rank, strerror(error));
+    for (int i = 0; i < NODE_FDS; i++)
+        if (fds[i] >= 0)
+            close(fds[i]);
+    if (st == P2P_OK) {
+        c->pid = pid;
+        c->swarm->running++;
     }
     return st;
 }
@@ -261,8 +300,8 @@ start_all(local_swarm *self, const char *log_level, const saving_arguments *savi
 {
     p2p_status st = write_description(self);
 
-    for (size_t first = 0; st == P2P_OK && first < self->nodes; first += BATCH)
-        st = start_batch(self, first, log_level, saving);
+    for (size_t rank = 0; st == P2P_OK && rank < self->nodes; rank++)
+        st = start_node(&self->children[rank], log_level, saving);
     if (self->description_fd >= 0)
         close(self->description_fd);
     /* Only the sockets of ipc still need the folder. */
@@ -417,11 +456,9 @@ end_stuck(local_swarm *self)
 static void
 wait_for_news(local_swarm *self, const sigset_t *open_mask)
 {
-    static const struct timespec fifth = { 0, 200000000 };
-
     for (size_t rank = 0; rank < self->nodes; rank++)
         self->polled[rank] = (struct pollfd){ self->children[rank].report_fd, POLLIN, 0 };
-    if (ppoll(self->polled, (nfds_t)self->nodes, &fifth, open_mask) <= 0)
+    if (p2pi_os_poll(self->polled, self->nodes, 200, open_mask) <= 0)
         return;
     for (size_t rank = 0; rank < self->nodes; rank++)
         if (self->polled[rank].revents != 0)

@@ -1,8 +1,8 @@
 #include "transport/zmq/zmq_memory.h"
 
 #include "base/long_memory.h"
+#include "base/os/os_memory.h"
 
-#include <malloc.h>
 #include <stdatomic.h>
 
 enum {
@@ -138,12 +138,8 @@ p2pi_zmq_memory_anchor(p2pi_zmq_memory *self, zmq_msg_t *frame)
 void
 p2pi_zmq_memory_trim(size_t len)
 {
-#ifdef __GLIBC__
     if (len >= RARE)
-        malloc_trim(0);
-#else
-    (void)len;
-#endif
+        p2pi_os_trim_heap();
 }
 
 void

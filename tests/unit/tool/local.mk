@@ -9,15 +9,15 @@ check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/
 	apps/p2popt/study/gof_domain.c apps/p2popt/study/gof_statistic.c apps/p2popt/study/plan_search.c apps/p2popt/study/step_model.c \
 	apps/p2popt/operate/log_level.c apps/p2popt/operate/node_health.c apps/p2popt/web/dashboard.c apps/p2popt/web/swarm_view.c \
 	apps/p2popt/common/output_file.c apps/p2popt/run/report_pipe.c
-check_tool_CPPFLAGS = $(unit_cppflags) -I$(top_srcdir)/apps/p2popt
+check_tool_CPPFLAGS = $(unit_cppflags) -I$(top_srcdir)/apps/p2popt $(os_cppflags)
 check_tool_CFLAGS = $(unit_cflags) $(JANSSON_CFLAGS)
-check_tool_LDADD = libunit.la libp2popt.la $(LAPACKE_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
+check_tool_LDADD = libunit.la libp2popt.la libos.la $(LAPACKE_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
 
 # The tool's reference solver, against the known optima in share/optima.
 check_PROGRAMS += check_optimum
 TESTS += check_optimum
 check_optimum_SOURCES = %D%/check_optimum.c apps/p2popt/optima/optimum.c apps/p2popt/optima/optimum.h \
 	apps/p2popt/optima/proximal_optimum.c apps/p2popt/optima/proximal_optimum.h $(tool_progress_sources)
-check_optimum_CPPFLAGS = $(unit_cppflags) -I$(top_srcdir)/apps/p2popt
+check_optimum_CPPFLAGS = $(unit_cppflags) -I$(top_srcdir)/apps/p2popt $(os_cppflags)
 check_optimum_CFLAGS = $(unit_cflags) $(JANSSON_CFLAGS)
 check_optimum_LDADD = $(unit_ldadd) $(JANSSON_LIBS)

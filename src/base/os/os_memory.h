@@ -1,0 +1,25 @@
+/* Pages of memory and the heap of the C library. */
+#ifndef P2PI_OS_MEMORY_H
+#define P2PI_OS_MEMORY_H
+
+#include <stddef.h>
+
+/** Map pages of zeros, which cost no memory until they are written. Returns NULL if there are none. */
+void *p2pi_os_map_zeros(size_t bytes);
+/** Release a result of p2pi_os_map_zeros. */
+void p2pi_os_unmap(void *memory, size_t bytes);
+
+/** Ask for huge pages within an array. The kernel may refuse them. */
+void p2pi_os_prefer_huge_pages(void *array, size_t bytes);
+/** Return the whole pages within an array to the kernel. The array stays usable, but its content is lost. */
+void p2pi_os_discard_pages(void *array, size_t bytes);
+
+/** Return the free pages of the heap to the kernel. */
+void p2pi_os_trim_heap(void);
+/** Let malloc keep long blocks after they are freed. This affects the whole process, so only programs call it. */
+void p2pi_os_keep_freed_memory(void);
+
+/** Returns the resident memory of this process in bytes, or 0 if it is unknown. */
+size_t p2pi_os_resident_bytes(void);
+
+#endif
