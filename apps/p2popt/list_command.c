@@ -257,13 +257,13 @@ print_json(size_t count, const choice *chosen)
 static int
 run(int argc, char **argv)
 {
-    int letter, full = 0, as_json = 0;
+    int opt, full = 0, as_json = 0;
     choice *chosen;
     size_t count;
 
-    while ((letter = command_next_option(&list_command, argc, argv)) != -1) {
-        full |= letter == OPTION_LONG;
-        as_json |= letter == OPTION_JSON;
+    while ((opt = command_next_option(&list_command, argc, argv)) != -1) {
+        full |= opt == OPTION_LONG;
+        as_json |= opt == OPTION_JSON;
     }
     if ((chosen = calloc((size_t)(argc - optind + 1) * LIST_COUNT, sizeof *chosen)) == NULL)
         return command_failure(&list_command, p2p_fail(P2P_ENOMEM, "no memory for %d names", argc - optind));

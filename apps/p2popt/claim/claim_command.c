@@ -152,14 +152,14 @@ handle(testing *t, char *const *names, size_t count, int only_list)
 static void
 read_arguments(testing *t, int argc, char **argv)
 {
-    int letter;
+    int opt;
 
-    while ((letter = command_next_option(&claim_command, argc, argv)) != -1)
-        if (letter == OPTION_ALL)
+    while ((opt = command_next_option(&claim_command, argc, argv)) != -1)
+        if (opt == OPTION_ALL)
             t->all = 1;
-        else if (letter == OPTION_SHORT)
+        else if (opt == OPTION_SHORT)
             t->short_form = 1;
-        else if (letter == OPTION_SEED)
+        else if (opt == OPTION_SEED)
             t->seed = (unsigned)command_integer(&claim_command, "seed", optarg, 0, 1000000000);
         else
             t->output = optarg;

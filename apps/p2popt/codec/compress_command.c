@@ -213,9 +213,9 @@ static const command_option options[] = {
 
 /* The modes that an option means something to. */
 static unsigned
-modes_of(int letter)
+modes_of(int opt)
 {
-    switch (letter) {
+    switch (opt) {
     case OPTION_VECTOR:
     case OPTION_GENERATE:
     case OPTION_DIM:
@@ -264,26 +264,26 @@ integer(const char *name, long long low, long long high)
 }
 
 static void
-take_source(compress_source *source, int letter)
+take_source(compress_source *source, int opt)
 {
-    if (letter == OPTION_VECTOR)
+    if (opt == OPTION_VECTOR)
         source->path = optarg;
-    else if (letter == OPTION_GENERATE)
+    else if (opt == OPTION_GENERATE)
         source->generate = checked_kind(optarg);
-    else if (letter == OPTION_DIM)
+    else if (opt == OPTION_DIM)
         source->dim = (size_t)integer("dim", 1, UINT32_MAX);
-    else if (letter == OPTION_PROBLEM)
+    else if (opt == OPTION_PROBLEM)
         source->problem = optarg;
-    else if (letter == OPTION_DATA)
+    else if (opt == OPTION_DATA)
         source->data = optarg;
     else
         source->type = command_dtype(&compress_command, optarg);
 }
 
 static void
-take(arguments *a, int letter)
+take(arguments *a, int opt)
 {
-    switch (letter) {
+    switch (opt) {
     case 'c':
         a->spec = optarg;
         break;
@@ -324,7 +324,7 @@ take(arguments *a, int letter)
         a->as_json = 1;
         break;
     default:
-        take_source(&a->source, letter);
+        take_source(&a->source, opt);
     }
 }
 
@@ -333,7 +333,7 @@ static void
 refuse_others(const arguments *a, unsigned given)
 {
     for (size_t i = 0; options[i].name != NULL; i++)
-        if ((given >> i & 1) != 0 && (modes_of(options[i].letter) & a->mode) == 0) {
+        if ((given >> i & 1) != 0 && (modes_of(options[i].code) & a->mode) == 0) {
             if (a->mode == MEASURE)
                 exit(command_usage_error(&compress_command, "--%s: expected --decode FILE too", options[i].name));
             exit(command_usage_error(&compress_command, "--%s: takes no --%s", mode_name(a->mode), options[i].name));
@@ -341,10 +341,10 @@ refuse_others(const arguments *a, unsigned given)
 }
 
 static int
-given_option(unsigned given, int letter)
+given_option(unsigned given, int opt)
 {
     for (size_t i = 0; options[i].name != NULL; i++)
-        if (options[i].letter == letter)
+        if (options[i].code == opt)
             return given >> i & 1;
     return 0;
 }
@@ -376,15 +376,15 @@ run(int argc, char **argv)
     arguments a = { .source = { .generate = "gauss", .nodes = 1, .dim = 100000, .seed = 1, .type = -1 },
                     .setting = { .draws = 100, .seconds = 0.2, .env = { .seed = 1 }, .nodes = 1 } };
     p2p_array vector;
-    int letter, status;
+    int opt, status;
     unsigned given = 0;
     char **specs;
     p2p_status st;
 
-    while ((letter = command_next_option(&compress_command, argc, argv)) != -1) {
-        take(&a, letter);
+    while ((opt = command_next_option(&compress_command, argc, argv)) != -1) {
+        take(&a, opt);
         for (size_t i = 0; options[i].name != NULL; i++)
-            given |= (unsigned)(options[i].letter == letter) << i;
+            given |= (unsigned)(options[i].code == opt) << i;
     }
     a.mode = a.decode != NULL ? DECODE : a.encode != NULL ? ENCODE : MEASURE;
     if ((status = check_arguments(&a, given, argc - optind)) != EXIT_OK)

@@ -24,8 +24,8 @@ print_help(const command *self)
     for (o = self->options; o != NULL && o->name != NULL; o++) {
         char left[80] = "";
 
-        if (o->letter < 256)
-            snprintf(left, sizeof left, "-%c, ", o->letter);
+        if (o->code < 256)
+            snprintf(left, sizeof left, "-%c, ", o->code);
         else
             snprintf(left, sizeof left, "    ");
         snprintf(left + 4, sizeof left - 4, "--%s%s%s", o->name, o->argument ? " " : "",
@@ -75,13 +75,13 @@ command_next_option(const command *self, int argc, char **argv)
     char shorts[2 * MAX_OPTIONS + 2] = ":"; /* a missing argument is ':', and getopt_long prints nothing */
     size_t n = 0, s = 1;
     const command_option *o;
-    int letter;
+    int opt;
 
     for (o = self->options; o != NULL && o->name != NULL; o++) {
         assert(n < MAX_OPTIONS - 3);
-        longs[n++] = (struct option){ o->name, argument_kind(o), NULL, o->letter };
-        if (o->letter < 256) {
-            shorts[s++] = (char)o->letter;
+        longs[n++] = (struct option){ o->name, argument_kind(o), NULL, o->code };
+        if (o->code < 256) {
+            shorts[s++] = (char)o->code;
             if (o->argument)
                 shorts[s++] = ':';
         }
@@ -92,10 +92,10 @@ command_next_option(const command *self, int argc, char **argv)
     longs[n] = (struct option){ NULL, 0, NULL, 0 };
     /* Operands and options may be mixed, as GNU tools allow. */
     opterr = 0;
-    letter = getopt_long(argc, argv, shorts, longs, NULL);
-    if (letter == OPTION_HELP || letter == OPTION_VERSION)
+    opt = getopt_long(argc, argv, shorts, longs, NULL);
+    if (opt == OPTION_HELP || opt == OPTION_VERSION)
         json_promise(0);
-    switch (letter) {
+    switch (opt) {
     case OPTION_HELP:
         print_help(self);
         exit(command_flush(self));
@@ -107,7 +107,7 @@ command_next_option(const command *self, int argc, char **argv)
     case ':':
         exit(command_usage_error(self, "%s: the argument is missing", argv[optind - 1]));
     default:
-        return letter;
+        return opt;
     }
 }
 

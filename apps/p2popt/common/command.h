@@ -11,7 +11,7 @@ enum { EXIT_OK = 0, EXIT_RUN = 1, EXIT_USAGE = 2 };
 /** One option of a subcommand; a table ends with a NULL name. */
 typedef struct {
     const char *name;     /* long option, without the dashes */
-    int letter;           /* what the loop sees: a short option's letter, or a number from 256 */
+    int code;             /* character of the short option, or a number from 256 */
     const char *argument; /* name of the argument in the help text; "[NAME]": optional; NULL: none */
     const char *help;
 } command_option;
@@ -32,7 +32,7 @@ typedef struct {
 void command_begin(const command *self, int argc, char **argv);
 
 /**
- * The next option: its letter, or -1 at the end (optind is the first operand). --help and --version are answered
+ * Returns the code of the next option, or -1 at the end (optind is the first operand). --help and --version are answered
  * here (and exit 0), unknown options are a usage error (exit 2).
  */
 int command_next_option(const command *self, int argc, char **argv);

@@ -29,14 +29,14 @@ links_argument(const command *cmd, const char *text)
 }
 
 int
-method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swarm, int letter, const char *argument)
+method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swarm, int opt, const char *argument)
 {
-    if (letter == OPTION_METHOD) {
+    if (opt == OPTION_METHOD) {
         self->method = strcmp(argument, "auto") != 0 ? argument : NULL;
         if (self->method != NULL && p2p_swarm_set(swarm, "method", argument) != P2P_OK)
             exit(command_usage_error(cmd, "--method %s: %s", argument, p2p_last_error()));
     }
-    if (letter == OPTION_LINKS) {
+    if (opt == OPTION_LINKS) {
         const p2p_sim_links links = links_argument(cmd, argument);
 
         self->rules.latency = links.latency;
@@ -46,7 +46,7 @@ method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swarm, in
     if (self->links_given && self->method != NULL)
         exit(
             command_usage_error(cmd, "--links has no effect with --method %s: expected --method auto", self->method));
-    return letter == OPTION_METHOD || letter == OPTION_LINKS;
+    return opt == OPTION_METHOD || opt == OPTION_LINKS;
 }
 
 p2p_status

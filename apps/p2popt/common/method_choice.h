@@ -24,8 +24,8 @@ typedef struct {
 /** Parse the argument of --links. A wrong one is a usage error, and exits. */
 p2p_sim_links links_argument(const command *cmd, const char *text);
 
-/** Returns 1 if the letter is one of METHOD_CHOICE_OPTIONS. A wrong argument is a usage error, and exits. */
-int method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swarm, int letter, const char *argument);
+/** Returns 1 if the option is one of METHOD_CHOICE_OPTIONS. A wrong argument is a usage error, and exits. */
+int method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swarm, int opt, const char *argument);
 
 /**
  * Choose, unless the user has named a method. The swarm must not be fixed yet.

@@ -8,9 +8,9 @@ enum { USUAL = 1000 };
 static const char *const resume_words[] = { [P2P_RESUME] = "--resume", [P2P_RESUME_IF_ANY] = "--resume-if-any" };
 
 int
-saving_take(const command *self, saving_arguments *arguments, int letter, const char *argument)
+saving_take(const command *self, saving_arguments *arguments, int opt, const char *argument)
 {
-    switch (letter) {
+    switch (opt) {
     case OPTION_CHECKPOINT:
         arguments->folder = argument;
         return 1;

@@ -27,8 +27,8 @@ typedef struct {
         NULL, 1000, 0                                                                                                \
     }
 
-/** Whether the letter is one of these options; then its argument is taken. */
-int saving_take(const command *self, saving_arguments *arguments, int letter, const char *argument);
+/** Returns 1 if the option is one of these, and then takes its argument. */
+int saving_take(const command *self, saving_arguments *arguments, int opt, const char *argument);
 
 /** Behind all options: the others need --checkpoint. A usage error and exit. */
 void saving_check(const command *self, const saving_arguments *arguments);

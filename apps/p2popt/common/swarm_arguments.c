@@ -58,19 +58,19 @@ swarm_arguments_join(const command *own)
 }
 
 const char *
-swarm_arguments_key(int letter)
+swarm_arguments_key(int opt)
 {
-    return names[letter - FIRST_KEY];
+    return names[opt - FIRST_KEY];
 }
 
 void
-swarm_arguments_take(const command *self, p2p_swarm *swarm, int letter, const char *argument)
+swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char *argument)
 {
-    const char *name = swarm_arguments_key(letter);
+    const char *name = swarm_arguments_key(opt);
 
     if (p2p_swarm_set(swarm, name, argument) != P2P_OK)
         exit(command_usage_error(self, "--%s %s: %s", name, argument, p2p_last_error()));
-    given[letter - FIRST_KEY] = strcmp(argument, "auto") != 0;
+    given[opt - FIRST_KEY] = strcmp(argument, "auto") != 0;
 }
 
 int

@@ -7,11 +7,11 @@
 /** Append the keys of p2p_swarm_options() that the command does not define itself. The table is static. */
 command swarm_arguments_join(const command *own);
 
-/** The key behind a letter of the joined options. */
-const char *swarm_arguments_key(int letter);
+/** Returns the swarm key that has this option code. */
+const char *swarm_arguments_key(int opt);
 
 /** Set that key in the swarm; what does not fit is a usage error and exit. */
-void swarm_arguments_take(const command *self, p2p_swarm *swarm, int letter, const char *argument);
+void swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char *argument);
 
 /** Returns 1 if swarm_arguments_take has set the key to a value other than auto. */
 int swarm_arguments_given(const char *key);

@@ -12,18 +12,18 @@ print_cut(const uint32_t *cut, size_t size)
     printf(" cut%s it apart", size == 1 ? "s" : "");
 }
 
-/* Trimming rules want 2 f + 1 disjoint ways between any two nodes, and as many neighbours. */
+/* Trimming rules want 2 f + 1 disjoint paths between any two nodes, and as many neighbours. */
 static p2p_status
 check_ways(const p2p_topology *t, size_t attackers, int *tolerates)
 {
     const size_t nodes = p2p_topology_size(t), wanted = 2 * attackers + 1;
     uint32_t *cut = malloc(wanted * sizeof *cut);
-    size_t size, ways;
+    size_t size, paths;
     p2p_status st = cut != NULL ? p2p_topology_cut(t, wanted - 1, cut, &size) : P2P_ENOMEM;
 
     if (st == P2P_OK) {
-        /* Where all are neighbours, nothing cuts, and the others are the ways. */
-        ways = size < nodes ? size : nodes - 1;
+        /* A complete graph has no vertex cut, and a path through each other node. */
+        paths = size < nodes ? size : nodes - 1;
         *tolerates = size > attackers && nodes > attackers + 1;
         printf(*tolerates ? "connected  yes: the graph stays connected without any %zu of its nodes"
                           : "connected  no: removing %zu of its nodes can split the graph",
@@ -31,7 +31,7 @@ check_ways(const p2p_topology *t, size_t attackers, int *tolerates)
         if (size <= attackers)
             print_cut(cut, size);
         printf("\npaths      %s%zu disjoint between any two nodes; trimming rules need %zu: %s\n",
-               ways == wanted ? "at least " : "", ways, wanted, ways == wanted ? "enough" : "too few");
+               paths == wanted ? "at least " : "", paths, wanted, paths == wanted ? "enough" : "too few");
     }
     free(cut);
     return st;

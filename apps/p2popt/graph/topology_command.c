@@ -352,9 +352,9 @@ find_verb(const char *name)
 
 /* The TAKES_ bit of an option. */
 static unsigned
-takes_of(int letter)
+takes_of(int opt)
 {
-    switch (letter) {
+    switch (opt) {
     case 'n':
     case OPTION_SEED:
         return TAKES_NODES;
@@ -385,9 +385,9 @@ checked_engine(const char *name)
 }
 
 static void
-take(arguments *a, int letter)
+take(arguments *a, int opt)
 {
-    switch (letter) {
+    switch (opt) {
     case 'n':
         a->nodes = (size_t)command_integer(&topology_command, "nodes", optarg, 1, P2P_TOPOLOGY_NODES_MAX);
         break;
@@ -425,7 +425,7 @@ static void
 refuse_others(const verb *v, unsigned given)
 {
     for (size_t i = 0; options[i].name != NULL; i++)
-        if ((given >> i & 1) != 0 && (takes_of(options[i].letter) & v->takes) == 0)
+        if ((given >> i & 1) != 0 && (takes_of(options[i].code) & v->takes) == 0)
             exit(command_usage_error(&topology_command, "%s: takes no --%s", v->name, options[i].name));
 }
 
@@ -433,14 +433,14 @@ static int
 run(int argc, char **argv)
 {
     arguments a = { .seed = 1 };
-    int letter, status = EXIT_OK, result;
+    int opt, status = EXIT_OK, result;
     unsigned given = 0;
     const verb *v;
 
-    while ((letter = command_next_option(&topology_command, argc, argv)) != -1) {
-        take(&a, letter);
+    while ((opt = command_next_option(&topology_command, argc, argv)) != -1) {
+        take(&a, opt);
         for (size_t i = 0; options[i].name != NULL; i++)
-            given |= (unsigned)(options[i].letter == letter) << i;
+            given |= (unsigned)(options[i].code == opt) << i;
     }
     if (optind == argc)
         return command_usage_error(&topology_command, "expected make, convert, check, describe or draw");

@@ -268,10 +268,10 @@ read_arguments(int argc, char **argv)
 {
     job self = { 0 };
 
-    for (int letter; (letter = command_next_option(&predict_command, argc, argv)) != -1;)
-        if (letter == 'm')
+    for (int opt; (opt = command_next_option(&predict_command, argc, argv)) != -1;)
+        if (opt == 'm')
             self.model_path = optarg;
-        else if (letter == 'o')
+        else if (opt == 'o')
             self.output = optarg;
         else
             self.json = 1;

@@ -163,10 +163,10 @@ run(int argc, char **argv)
                                               look_at_sodium,    look_at_files, look_at_sockets };
     enum { LOOKS = sizeof looks / sizeof *looks };
     finding findings[LOOKS];
-    int letter, as_json = 0, bad = 0;
+    int opt, as_json = 0, bad = 0;
 
-    while ((letter = command_next_option(&doctor_command, argc, argv)) != -1)
-        as_json |= letter == OPTION_JSON;
+    while ((opt = command_next_option(&doctor_command, argc, argv)) != -1)
+        as_json |= opt == OPTION_JSON;
     command_no_operands(&doctor_command, argc, argv);
     for (size_t i = 0; i < LOOKS; i++) {
         findings[i] = looks[i]();

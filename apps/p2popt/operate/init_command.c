@@ -183,11 +183,11 @@ static void
 read_arguments(plan *p, p2p_swarm *swarm, int argc, char **argv)
 {
     const char *plan_file = NULL;
-    int letter;
+    int opt;
 
     p->hosts.port_base = 5600;
-    while ((letter = command_next_option(&self, argc, argv)) != -1)
-        switch (letter) {
+    while ((opt = command_next_option(&self, argc, argv)) != -1)
+        switch (opt) {
         case OPTION_NODES:
             p->nodes = (size_t)command_integer(&self, "nodes", optarg, 1, MAX_NODES);
             break;
@@ -213,11 +213,11 @@ read_arguments(plan *p, p2p_swarm *swarm, int argc, char **argv)
             p->force = 1;
             break;
         default:
-            if (method_choice_take(&self, &p->choice, swarm, letter, optarg))
+            if (method_choice_take(&self, &p->choice, swarm, opt, optarg))
                 break;
-            p->has_problem |= strcmp(swarm_arguments_key(letter), "problem") == 0 ||
-                              strcmp(swarm_arguments_key(letter), "data") == 0;
-            swarm_arguments_take(&self, swarm, letter, optarg);
+            p->has_problem |=
+                strcmp(swarm_arguments_key(opt), "problem") == 0 || strcmp(swarm_arguments_key(opt), "data") == 0;
+            swarm_arguments_take(&self, swarm, opt, optarg);
         }
     command_no_operands(&self, argc, argv);
     run_plan_take(&self, plan_file, swarm, &p->nodes, &p->choice);

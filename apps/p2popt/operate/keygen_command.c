@@ -31,11 +31,11 @@ run(int argc, char **argv)
 {
     const char *path, *name = NULL;
     p2p_identity identity;
-    int letter, force = 0, rotate = 0, signing = 0;
+    int opt, force = 0, rotate = 0, signing = 0;
     p2p_status st;
 
-    while ((letter = command_next_option(&keygen_command, argc, argv)) != -1)
-        switch (letter) {
+    while ((opt = command_next_option(&keygen_command, argc, argv)) != -1)
+        switch (opt) {
         case OPTION_FORCE:
             force = 1;
             break;

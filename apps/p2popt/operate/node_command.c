@@ -274,11 +274,11 @@ static const command_option options[] = {
 };
 
 static void
-take_option(node_run *run, int letter)
+take_option(node_run *run, int opt)
 {
     const command *self = &node_command;
 
-    switch (letter) {
+    switch (opt) {
     case OPTION_SWARM:
         run->description = optarg;
         break;
@@ -327,7 +327,7 @@ take_option(node_run *run, int letter)
             exit(command_usage_error(self, "--report-fd %s: expected an open descriptor", optarg));
         break;
     default:
-        saving_take(self, &run->saving, letter, optarg);
+        saving_take(self, &run->saving, opt, optarg);
     }
 }
 
@@ -335,15 +335,15 @@ static void
 read_arguments(node_run *run, int argc, char **argv)
 {
     const command *self = &node_command;
-    int letter;
+    int opt;
 
-    while ((letter = command_next_option(self, argc, argv)) != -1)
-        if (letter == OPTION_WEB)
+    while ((opt = command_next_option(self, argc, argv)) != -1)
+        if (opt == OPTION_WEB)
             web_page_take(&run->page, self, argc, argv);
-        else if (letter == OPTION_REPORT_HEALTH)
+        else if (opt == OPTION_REPORT_HEALTH)
             run->report_health = 1;
         else
-            take_option(run, letter);
+            take_option(run, opt);
     command_no_operands(self, argc, argv);
     saving_check(self, &run->saving);
     if (run->description == NULL)

@@ -137,11 +137,11 @@ run(int argc, char **argv)
     const char *swarm = NULL, *certificate = NULL;
     web_page page = { 0 };
     json_t *answer;
-    int letter, json = 0;
+    int opt, json = 0;
     p2p_status st;
 
-    while ((letter = command_next_option(self, argc, argv)) != -1)
-        switch (letter) {
+    while ((opt = command_next_option(self, argc, argv)) != -1)
+        switch (opt) {
         case OPTION_SWARM:
             swarm = optarg;
             break;

@@ -70,10 +70,10 @@ static request
 read_request(int argc, char **argv)
 {
     request r = { .seed = 1 };
-    int letter;
+    int opt;
 
-    while ((letter = command_next_option(&solve_command, argc, argv)) != -1)
-        switch (letter) {
+    while ((opt = command_next_option(&solve_command, argc, argv)) != -1)
+        switch (opt) {
         case 'p':
             r.problem = optarg;
             break;

@@ -156,11 +156,11 @@ put_x_ticks(FILE *script, const plot_chart *chart, double centimetres)
 static void
 put_terminal(FILE *script, const plot_chart *chart, const picture_format *format)
 {
-    const double letter = 0.22, sample = 1.5, row = 0.55, margins = 2;
+    const double character = 0.22, sample = 1.5, row = 0.55, margins = 2;
     double width = chart->width > 0 ? chart->width : 14, entry = 0, columns, height;
 
     for (size_t i = 0; i < chart->count; i++)
-        entry = fmax(entry, sample + letter * (double)strlen(chart->series[i].label));
+        entry = fmax(entry, sample + character * (double)strlen(chart->series[i].label));
     if (chart->width == 0)
         width = fmax(width, entry + margins);
     columns = fmax(floor((width - margins) / entry), 1);

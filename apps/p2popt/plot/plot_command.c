@@ -41,9 +41,9 @@ quantity_named(int axis, const char *name, curve_quantity first, curve_quantity 
 }
 
 static void
-take_option(plot_request *r, int letter)
+take_option(plot_request *r, int opt)
 {
-    switch (letter) {
+    switch (opt) {
     case 'o':
         r->output = optarg;
         break;
@@ -100,10 +100,10 @@ run(int argc, char **argv)
     plot_request r = { .output = "plot.svg", .title = "", .axes = { CURVE_QUANTITIES, CURVE_QUANTITIES, NULL } };
     curve_set set = { 0 };
     p2p_status st = P2P_OK;
-    int letter;
+    int opt;
 
-    while ((letter = command_next_option(&plot_command, argc, argv)) != -1)
-        take_option(&r, letter);
+    while ((opt = command_next_option(&plot_command, argc, argv)) != -1)
+        take_option(&r, opt);
     if (optind == argc)
         return command_usage_error(&plot_command,
                                    "RUN is missing: expected the output of run, node, sweep or compress");

@@ -5,9 +5,9 @@
 #include <jansson.h>
 #include <p2popt.h>
 
-#define ALLOW_MISSING_OPTION(letter)                                                                                 \
+#define ALLOW_MISSING_OPTION(opt)                                                                                    \
     {                                                                                                                \
-        "allow-missing", letter, NULL, "exit with status 0 although sites have failed"                               \
+        "allow-missing", opt, NULL, "exit with status 0 although sites have failed"                                  \
     }
 
 typedef struct {

@@ -590,9 +590,9 @@ check_profile(const local_run *run)
 
 /* Returns 0 for a key of the swarm description. */
 static int
-take_option(local_run *run, int letter)
+take_option(local_run *run, int opt)
 {
-    switch (letter) {
+    switch (opt) {
     case OPTION_NODES:
         run->nodes = (size_t)command_integer(&self, "nodes", optarg, 1, MAX_NODES);
         break;
@@ -629,8 +629,8 @@ take_option(local_run *run, int letter)
         run->level = log_level_of(&self, optarg);
         break;
     default:
-        return saving_take(&self, &run->saving, letter, optarg) ||
-               method_choice_take(&self, &run->choice, run->swarm, letter, optarg);
+        return saving_take(&self, &run->saving, opt, optarg) ||
+               method_choice_take(&self, &run->choice, run->swarm, opt, optarg);
     }
     return 1;
 }
@@ -638,13 +638,13 @@ take_option(local_run *run, int letter)
 static void
 read_arguments(local_run *run, int argc, char **argv)
 {
-    int letter;
+    int opt;
 
-    while ((letter = command_next_option(&self, argc, argv)) != -1)
-        if (letter == OPTION_WEB)
+    while ((opt = command_next_option(&self, argc, argv)) != -1)
+        if (opt == OPTION_WEB)
             web_page_take(&run->page, &self, argc, argv);
-        else if (!take_option(run, letter))
-            swarm_arguments_take(&self, run->swarm, letter, optarg);
+        else if (!take_option(run, opt))
+            swarm_arguments_take(&self, run->swarm, opt, optarg);
     command_no_operands(&self, argc, argv);
     saving_check(&self, &run->saving);
     run->spare = !swarm_arguments_given("report-every") && run->profile == NULL;

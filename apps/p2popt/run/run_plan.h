@@ -4,9 +4,9 @@
 
 #include "common/method_choice.h"
 
-#define RUN_PLAN_OPTION(letter)                                                                                      \
+#define RUN_PLAN_OPTION(opt)                                                                                         \
     {                                                                                                                \
-        "plan", letter, "FILE", "use the result of p2popt tune --json or p2popt plan --json"                         \
+        "plan", opt, "FILE", "use the result of p2popt tune --json or p2popt plan --json"                            \
     }
 
 /**

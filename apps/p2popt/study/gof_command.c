@@ -168,11 +168,11 @@ is_normal(const char *word)
 }
 
 static void
-take(fit *f, int letter)
+take(fit *f, int opt)
 {
     const command *self = &gof_command;
 
-    switch (letter) {
+    switch (opt) {
     case OPTION_REFERENCE:
         f->reference = optarg;
         break;
@@ -216,7 +216,7 @@ take(fit *f, int letter)
         f->json = 1;
         break;
     default:
-        f->given[letter - OPTION_TOPOLOGY] = optarg;
+        f->given[opt - OPTION_TOPOLOGY] = optarg;
     }
 }
 
@@ -227,11 +227,11 @@ run(int argc, char **argv)
                      .part = { .usual = "sim", .rank = -1 },
                      .test = { .bits = 4, .wished = GOF_AUTO, .rounds = GOF_AUTO, .eps = 0.2 } };
     gof_verdict v;
-    int letter;
+    int opt;
     p2p_status st;
 
-    while ((letter = command_next_option(&gof_command, argc, argv)) != -1)
-        take(&f, letter);
+    while ((opt = command_next_option(&gof_command, argc, argv)) != -1)
+        take(&f, opt);
     command_no_operands(&gof_command, argc, argv);
     if (f.reference == NULL)
         return command_usage_error(&gof_command, "--reference is missing");

@@ -158,7 +158,7 @@ on_report(void *user, const p2p_report *report)
         self->first = report->rank;
 }
 
-/* Twice the diameter, since a node that leaves makes ways longer. */
+/* Twice the diameter, since a node that leaves makes paths longer. */
 static p2p_status
 settle(const gof_poll *poll, size_t diameter)
 {

@@ -70,7 +70,7 @@ typedef struct {
 
 typedef struct {
     tune_request request;
-    int of_model, of_problem; /* letter of an option that only this form has; 0: none */
+    int of_model, of_problem; /* code of an option that only this form has; 0: none */
     const char *model, *costs;
     step_pattern pattern;
     step_network net;
@@ -154,11 +154,11 @@ bucket(const char *text)
 }
 
 static void
-take(planning *p, int letter)
+take(planning *p, int opt)
 {
-    if (letter >= OPTION_PATTERN && letter <= OPTION_COSTS)
-        p->of_model = letter;
-    switch (letter) {
+    if (opt >= OPTION_PATTERN && opt <= OPTION_COSTS)
+        p->of_model = opt;
+    switch (opt) {
     case 'm':
         p->model = optarg;
         break;
@@ -197,8 +197,8 @@ take(planning *p, int letter)
         p->json = 1;
         break;
     default:
-        p->of_problem = letter;
-        tune_request_take(&p->request, letter, optarg);
+        p->of_problem = opt;
+        tune_request_take(&p->request, opt, optarg);
     }
 }
 
@@ -210,7 +210,7 @@ check_arguments(const planning *p)
     if ((p->model != NULL) == swarm_arguments_given("problem"))
         exit(command_usage_error(&plan_command, "expected either --problem SPEC or --model FILE"));
     for (const command_option *o = p->request.command->options; o->name != NULL; o++)
-        if (o->letter == misplaced)
+        if (o->code == misplaced)
             exit(command_usage_error(&plan_command, "--%s needs %s", o->name,
                                      p->model != NULL ? "--problem"
                                                       : "--model. A problem takes --topology and --method"));
@@ -496,14 +496,14 @@ run(int argc, char **argv)
         .pattern = STEP_GOSSIP, .net = { .latency = 1e-3, .additions = 2e9 }, .target = 0.9, .type = -1
     };
     static command self;
-    int letter, code;
+    int opt, code;
 
     self = swarm_arguments_join(&plan_command);
     if (tune_request_open(&p.request, &self) != P2P_OK)
         return command_failure(&self, P2P_ENOMEM);
     take_speeds(&p, "1gbit");
-    while ((letter = command_next_option(&self, argc, argv)) != -1)
-        take(&p, letter);
+    while ((opt = command_next_option(&self, argc, argv)) != -1)
+        take(&p, opt);
     check_arguments(&p);
     code = p.model != NULL ? plan_model(&p, argv + optind) : plan_problem(&p, argv + optind);
     p2p_swarm_destroy(&p.request.swarm);

@@ -353,11 +353,11 @@ size_of(const char *text)
 }
 
 static void
-take(probing *p, int letter)
+take(probing *p, int opt)
 {
     const command *self = &probe_command;
 
-    switch (letter) {
+    switch (opt) {
     case OPTION_SWARM:
         p->description = optarg;
         break;
@@ -392,11 +392,11 @@ static int
 run(int argc, char **argv)
 {
     probing p = { .part = { .usual = "inproc", .rank = -1 }, .rounds = 20, .bytes = 1e6 };
-    int letter;
+    int opt;
     p2p_status st;
 
-    while ((letter = command_next_option(&probe_command, argc, argv)) != -1)
-        take(&p, letter);
+    while ((opt = command_next_option(&probe_command, argc, argv)) != -1)
+        take(&p, opt);
     command_no_operands(&probe_command, argc, argv);
     if ((st = swarm_part_check(&p.part, p.description)) == P2P_OK && (st = measure(&p)) == P2P_OK) {
         const link_figures f = slowest(&p);

@@ -90,9 +90,9 @@ add_value(sweep *s, const char *name, const char *value)
 }
 
 static void
-take(sweep *s, p2p_swarm *checked, int letter)
+take(sweep *s, p2p_swarm *checked, int opt)
 {
-    switch (letter) {
+    switch (opt) {
     case 'o':
         s->output = optarg;
         break;
@@ -119,8 +119,8 @@ take(sweep *s, p2p_swarm *checked, int letter)
         progress_quiet();
         break;
     default:
-        swarm_arguments_take(&self, checked, letter, optarg);
-        add_value(s, swarm_arguments_key(letter), optarg);
+        swarm_arguments_take(&self, checked, opt, optarg);
+        add_value(s, swarm_arguments_key(opt), optarg);
     }
 }
 
@@ -437,14 +437,14 @@ run(int argc, char **argv)
     static sweep s = { .jobs = 1 };
     const struct sigaction action = { .sa_handler = on_signal };
     p2p_swarm *checked;
-    int letter;
+    int opt;
     p2p_status st;
 
     self = swarm_arguments_join(&sweep_command);
     if ((st = p2p_swarm_new(&checked)) != P2P_OK)
         return command_failure(&self, st);
-    while ((letter = command_next_option(&self, argc, argv)) != -1)
-        take(&s, checked, letter);
+    while ((opt = command_next_option(&self, argc, argv)) != -1)
+        take(&s, checked, opt);
     p2p_swarm_destroy(&checked);
     command_no_operands(&self, argc, argv);
     if (s.output == NULL)

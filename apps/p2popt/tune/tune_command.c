@@ -54,21 +54,21 @@ set_network(tuning *t)
 static void
 read_arguments(tuning *t, int argc, char **argv)
 {
-    int letter;
+    int opt;
 
-    while ((letter = command_next_option(&self, argc, argv)) != -1)
-        if (letter == OPTION_NODES)
+    while ((opt = command_next_option(&self, argc, argv)) != -1)
+        if (opt == OPTION_NODES)
             t->request.nodes = (size_t)command_integer(&self, "nodes", optarg, 1, MAX_NODES);
-        else if (letter == OPTION_LINKS)
+        else if (opt == OPTION_LINKS)
             t->links = optarg;
-        else if (letter == OPTION_TRANSPORT)
+        else if (opt == OPTION_TRANSPORT)
             t->transport = optarg;
-        else if (letter == OPTION_JSON)
+        else if (opt == OPTION_JSON)
             t->json = 1;
-        else if (letter == OPTION_QUIET)
+        else if (opt == OPTION_QUIET)
             t->quiet = 1;
         else
-            tune_request_take(&t->request, letter, optarg);
+            tune_request_take(&t->request, opt, optarg);
     command_no_operands(&self, argc, argv);
     set_network(t);
     if (t->quiet)

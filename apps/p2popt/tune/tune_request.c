@@ -52,39 +52,39 @@ set_goal(tune_request *self, goal_kind goal, double target)
 }
 
 static void
-take_key(tune_request *self, int letter, const char *argument)
+take_key(tune_request *self, int opt, const char *argument)
 {
-    const char *key = swarm_arguments_key(letter);
+    const char *key = swarm_arguments_key(opt);
 
     if (strcmp(key, "tolerance") == 0)
         set_goal(self, GOAL_TOLERANCE, command_number(self->command, key, argument, 1e-300, 1e300));
     if (strcmp(key, "method") == 0 || strcmp(key, "compressor") == 0)
         tune_request_name(self, key, argument);
     else
-        swarm_arguments_take(self->command, self->swarm, letter, argument);
+        swarm_arguments_take(self->command, self->swarm, opt, argument);
 }
 
 void
-tune_request_take(tune_request *self, int letter, const char *argument)
+tune_request_take(tune_request *self, int opt, const char *argument)
 {
     const command *cmd = self->command;
 
-    if (letter == OPTION_GAP)
+    if (opt == OPTION_GAP)
         set_goal(self, GOAL_GAP, command_number(cmd, "gap", argument, 1e-300, 1e300));
-    else if (letter == OPTION_LOSS)
+    else if (opt == OPTION_LOSS)
         set_goal(self, GOAL_LOSS, command_number(cmd, "loss", argument, -1e300, 1e300));
-    else if (letter == OPTION_ACCURACY)
+    else if (opt == OPTION_ACCURACY)
         set_goal(self, GOAL_ACCURACY, command_number(cmd, "accuracy", argument, 0, 1));
-    else if (letter == OPTION_SECONDS)
+    else if (opt == OPTION_SECONDS)
         self->seconds = command_number(cmd, "seconds", argument, 0.01, 1e6);
-    else if (letter == OPTION_TRIALS)
+    else if (opt == OPTION_TRIALS)
         self->trials = (size_t)command_integer(cmd, "trials", argument, 1, 10000);
-    else if (letter == OPTION_OPTIMUM)
+    else if (opt == OPTION_OPTIMUM)
         self->optimum = argument;
-    else if (letter == OPTION_BYZANTINE)
+    else if (opt == OPTION_BYZANTINE)
         self->byzantine = argument;
-    else if (letter != OPTION_MINIMISE)
-        take_key(self, letter, argument);
+    else if (opt != OPTION_MINIMISE)
+        take_key(self, opt, argument);
     else if (!(self->by_bits = strcmp(argument, "bits") == 0) && strcmp(argument, "seconds") != 0)
         exit(command_unknown_word(cmd, "--minimise ", argument, "seconds or bits"));
 }

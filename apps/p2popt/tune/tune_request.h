@@ -57,7 +57,7 @@ typedef struct {
 p2p_status tune_request_open(tune_request *self, const command *cmd);
 
 /** Take one of TUNE_REQUEST_OPTIONS or a key of the swarm. A wrong argument is a usage error, and exits. */
-void tune_request_take(tune_request *self, int letter, const char *argument);
+void tune_request_take(tune_request *self, int opt, const char *argument);
 /** Add a spec to try, with the same errors. key: "method" or "compressor". */
 void tune_request_name(tune_request *self, const char *key, const char *spec);
 /** Give each node one link of `bandwidth` bytes per second. Each node computes as fast as this machine. */

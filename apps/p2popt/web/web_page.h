@@ -7,9 +7,9 @@
 #include "web/web_access.h"
 #include "web/web_files.h"
 
-#define WEB_OPTION(letter)                                                                                           \
+#define WEB_OPTION(opt)                                                                                              \
     {                                                                                                                \
-        "web", letter, "[ADDRESS]", "serve a web page of the run [127.0.0.1, a free port]"                           \
+        "web", opt, "[ADDRESS]", "serve a web page of the run [127.0.0.1, a free port]"                              \
     }
 
 /** Called on a thread of the server, for the button of the page. The page shows an error. */
