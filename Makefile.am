@@ -83,7 +83,9 @@ include src/choose/local.mk
 include src/node/local.mk
 include src/search/local.mk
 include src/sim/local.mk
+include apps/p2popt/common/local.mk
 include apps/p2popt/local.mk
+include apps/p2popt-lab/local.mk
 include topologies/local.mk
 include share/local.mk
 include completions/local.mk

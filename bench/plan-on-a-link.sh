@@ -1,5 +1,5 @@
 #!/bin/sh
-# How near p2popt plan comes to what rounds take: from a run on this machine it plans for a link of 10 Mbit/s, over which
+# How near p2popt-lab plan comes to what rounds take: from a run on this machine it plans for a link of 10 Mbit/s, over which
 # two encrypted processes then train, with one compressor after the other. A line for each has the milliseconds of a
 # round, planned and in the quickest of three runs, and the second as a share of the first.
 #
@@ -39,7 +39,7 @@ run --compressor identity --profile "$work/round" >/dev/null
 unshare -rn sh "$0" --inside identity "$@" >"$work/measured"
 # Both nodes' vectors share the interface.
 for compressor in identity "$@"; do
-    "$p2popt" plan --model "$work/round" --bandwidth 5mbit --latency 0.3ms "$compressor" |
+    "$p2popt-lab" plan --model "$work/round" --bandwidth 5mbit --latency 0.3ms "$compressor" |
         awk -v name="$compressor" '$1 == name { print name, $3; exit }'
 done | paste -d ' ' - "$work/measured" | awk '
     BEGIN { printf "%-16s %8s %8s %6s\n", "compressor", "planned", "measured", "ratio" }

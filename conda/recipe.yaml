@@ -34,6 +34,7 @@ requirements:
 tests:
   - script:
       - p2popt run --nodes 4 --problem logistic:lambda=1e-2 --data sample:heart --tolerance 1e-10
+      - p2popt-lab claim --short marina
       - python -c "import p2popt"
 
 about:

@@ -3,25 +3,26 @@ dist_man_MANS += \
 	%D%/p2popt-admit.1 \
 	%D%/p2popt-aggregators.7 \
 	%D%/p2popt-checkpoint.5 \
-	%D%/p2popt-claim.1 \
 	%D%/p2popt-claims.7 \
 	%D%/p2popt-compress.1 \
 	%D%/p2popt-compressors.7 \
 	%D%/p2popt-data.7 \
 	%D%/p2popt-doctor.1 \
 	%D%/p2popt-games.7 \
-	%D%/p2popt-gof.1 \
 	%D%/p2popt-gossip.7 \
 	%D%/p2popt-hub.7 \
 	%D%/p2popt-init.1 \
 	%D%/p2popt-keygen.1 \
+	%D%/p2popt-lab-claim.1 \
+	%D%/p2popt-lab-gof.1 \
+	%D%/p2popt-lab-plan.1 \
+	%D%/p2popt-lab.1 \
 	%D%/p2popt-list.1 \
 	%D%/p2popt-methods.7 \
 	%D%/p2popt-migration.7 \
 	%D%/p2popt-model.5 \
 	%D%/p2popt-node.1 \
 	%D%/p2popt-own-method.7 \
-	%D%/p2popt-plan.1 \
 	%D%/p2popt-plot.1 \
 	%D%/p2popt-predict.1 \
 	%D%/p2popt-probe.1 \

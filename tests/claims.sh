@@ -3,13 +3,13 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 all_run() {
-    P2POPT_DATADIR=$PWD/chosen:$P2POPT_DATADIR "$P2POPT" claim --all --short >lines || [ $? = 3 ]
+    P2POPT_DATADIR=$PWD/chosen:$P2POPT_DATADIR "$P2POPT_LAB" claim --all --short >lines || [ $? = 3 ]
 }
 is_reproduced() { grep -e "^$1 " lines && grep -q -e "^$1  *reproduced" lines; }
 has_results() { said claims/table.md "| $1 |" && { ! command -v gnuplot || said "claims/$1.svg" '</svg>'; }; }
 at_most_four() { echo "not reproduced: $*"; [ $# -le 4 ]; }
 
-check "all files can be read" "$P2POPT" claim
+check "all files can be read" "$P2POPT_LAB" claim
 mkdir -p chosen/claims && ln -s "$SRCDIR/share/claims/inputs" chosen/claims
 for claim in "$SRCDIR"/share/claims/*.claim; do
     name=$(basename "$claim" .claim)

@@ -2,7 +2,7 @@
 # The bash completion, asked the way readline asks it.
 command -v bash >/dev/null 2>&1 || { echo "1..0 # SKIP no bash"; exit 0; }
 PATH=$(dirname "$P2POPT"):$PATH exec bash -s <<'BASH'
-source "$SRCDIR/completions/p2popt"
+source "$SRCDIR/completions/p2popt-lab"
 n=0
 # expect TITLE LINE WORD...: completing LINE offers each WORD; a WORD that starts with ! is not offered.
 expect() {
@@ -28,7 +28,10 @@ expect() {
         echo "# got: ${COMPREPLY[*]}"
     fi
 }
-expect "commands" "p2popt " run node list
+expect "commands" "p2popt " run node list !claim
+expect "commands of p2popt-lab" "p2popt-lab " claim gof plan !run
+expect "options of p2popt-lab" "p2popt-lab gof --re" --reference
+expect "names of claims" "p2popt-lab claim ma" marina
 expect "commands with a common prefix" "p2popt ke" keygen !run
 expect "options of a command" "p2popt run --no" --nodes !--output
 expect "method names" "p2popt run --method " cold nids

@@ -2,6 +2,7 @@
 AM_TESTS_ENVIRONMENT = CK_TAP=1; export CK_TAP; \
 	CK_DEFAULT_TIMEOUT=60; export CK_DEFAULT_TIMEOUT; \
 	P2POPT=$(abs_top_builddir)/p2popt; export P2POPT; \
+	P2POPT_LAB=$(abs_top_builddir)/p2popt-lab; export P2POPT_LAB; \
 	P2POPT_DATADIR=$(abs_top_srcdir)/share:$(abs_top_srcdir); export P2POPT_DATADIR; \
 	PYTHON='$(PYTHON)'; export PYTHON; \
 	SRCDIR=$(abs_top_srcdir); export SRCDIR; \

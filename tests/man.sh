@@ -5,7 +5,7 @@ helpers=$SRCDIR/tests/page-checks
 work=$(mktemp -d "${TMPDIR:-/tmp}/p2popt-man-XXXXXX") || exit 99
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 99
-mkdir bin && ln -s "$P2POPT" bin/p2popt
+mkdir bin && ln -s "$P2POPT" "$P2POPT_LAB" bin
 PATH=$work/bin:$PATH
 
 n=0
@@ -34,10 +34,11 @@ done
 (cd "$SRCDIR" && ! grep -rIniwE 'liars?|bears?|borne|rooms?|anew|alike|owes?|owed|whoever|dealt' man include src apps doc) >out
 result $? "the pages and the sources use no retired word"
 
-for command in $(p2popt --help | sed -n 's/^  \([a-z]*\) .*/\1/p'); do
-    page=$man/p2popt-$command.1
-    p2popt "$command" --help | "$helpers/check-options" "$page" >out 2>&1
-    result $? "p2popt-$command(1) has the options of --help"
+for program in p2popt p2popt-lab; do
+    for command in $($program --help | sed -n 's/^  \([a-z]*\) .*/\1/p'); do
+        $program "$command" --help | "$helpers/check-options" "$man/$program-$command.1" >out 2>&1
+        result $? "$program-$command(1) has the options of --help"
+    done
 done
 
 for family in methods compressors topologies mixings problems aggregators transports attacks channels keys; do

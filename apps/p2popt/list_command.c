@@ -1,6 +1,6 @@
 /* p2popt list: what the registries hold. */
 #include "codec/compressor_class.h"
-#include "common/command.h"
+#include "commands.h"
 #include "common/json_output.h"
 
 #include <jansson.h>

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs every folder of tests/cli/cases: `cmd` is a shell script ($P2POPT is the tool, the working folder is fresh).
+# Runs every folder of tests/cli/cases: `cmd` is a shell script that runs $P2POPT or $P2POPT_LAB in a fresh folder.
 # Compared where present: stdout, stderr (exact text), stdout.has, stderr.has (each line must occur), exit (default 0).
 # The output must not depend on the speed of the machine.
 export P2POPT_PROGRESS=never

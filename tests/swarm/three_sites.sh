@@ -46,12 +46,12 @@ train() { # SWARM FOLDER...
 task="--data csv:label=outcome,missing=mean,scale=standard:patients.csv --tolerance 1e-18
     --problem logistic:lambda=0.01,intercept=yes,weights=samples"
 tuned() {
-    (cd ulm && p2popt tune --nodes 3 $task --shard own:validation=7 --trials 1 --json) >plan.json &&
-        p2popt init --plan plan.json --force --output swarm && train swarm ulm bonn hof &&
+    (cd ulm && p2popt tune --nodes 3 $task --shard own:validation=7 --trials 1 --json) >tuned.json &&
+        p2popt init --tuned tuned.json --force --output swarm && train swarm ulm bonn hof &&
         cmp ulm/held/model.json hof/held/model.json &&
         [ "$(json validation_value <hof/held/node-2.jsonl | grep -c '^[0-9]')" -ge 5 ]
 }
-check "a plan from one site gives the sites a curve of the validation loss" tuned
+check "tuning at one site gives the sites a curve of the validation loss" tuned
 
 # Three copies of a table have the same objective as one.
 held_out() {

@@ -30,11 +30,11 @@ check "the printed command reaches the gap on processes, with the bits that were
 below() { awk -v a="$1" -v b="$2" 'BEGIN { if (a != "" && a + 0 < b + 0) exit 0; print a " is not below " b; exit 1 }'; }
 tolerance() {
     both proven $problem --tolerance 1e-8 --trials 6 && as_promised proven &&
-        "$P2POPT" run --plan proven.json --transport sim:latency=0.03,line=1e5 --json >planned.json 2>planned.err &&
-        is "$(json end <planned.json)" tolerance end &&
-        is "$(printf %.9f "$(json virtual_seconds <planned.json)")" "$(printf %.9f "$(best_of proven seconds)")" seconds
+        "$P2POPT" run --tuned proven.json --transport sim:latency=0.03,line=1e5 --json >repeated.json 2>repeated.err &&
+        is "$(json end <repeated.json)" tolerance end &&
+        is "$(printf %.9f "$(json virtual_seconds <repeated.json)")" "$(printf %.9f "$(best_of proven seconds)")" seconds
 }
-check "--plan ends at the tolerance after the promised seconds" tolerance
+check "--tuned ends at the tolerance after the promised seconds" tolerance
 
 # best NETWORK OPTION...
 best() { tune --quiet --transport "sim:$@"; }

@@ -3,7 +3,7 @@
 #include "codec/compress_report.h"
 #include "codec/compress_vector.h"
 #include "codec/frame_file.h"
-#include "common/command.h"
+#include "commands.h"
 
 #include <math.h>
 #include <stdio.h>

@@ -15,12 +15,14 @@
 
 enum { OPTION_HELP = 1000, OPTION_VERSION, MAX_OPTIONS = 64 };
 
+const char *command_program = "p2popt";
+
 static void
 print_help(const command *self)
 {
     const command_option *o;
 
-    printf("Usage: p2popt %s %s\n%s.\n\n", self->name, self->usage, self->summary);
+    printf("Usage: %s %s %s\n%s.\n\n", command_program, self->name, self->usage, self->summary);
     for (o = self->options; o != NULL && o->name != NULL; o++) {
         char left[80] = "";
 
@@ -32,8 +34,8 @@ print_help(const command *self)
                  o->argument ? o->argument : "");
         printf("  %-30s %s\n", left, o->help);
     }
-    printf("  %-30s %s\n  %-30s %s\n\nManual: man p2popt-%s\n", "    --help", "print this text", "    --version",
-           "print the version", self->name);
+    printf("  %-30s %s\n  %-30s %s\n\nManual: man %s-%s\n", "    --help", "print this text", "    --version",
+           "print the version", command_program, self->name);
 }
 
 /* An error may come before the loop over the options reaches --json. */
@@ -100,7 +102,7 @@ command_next_option(const command *self, int argc, char **argv)
         print_help(self);
         exit(command_flush(self));
     case OPTION_VERSION:
-        puts("p2popt " PACKAGE_VERSION);
+        printf("%s " PACKAGE_VERSION "\n", command_program);
         exit(command_flush(self));
     case '?':
         exit(wrong_option(self, longs, argv[optind - 1]));
@@ -121,7 +123,7 @@ command_usage_error(const command *self, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     json_note_error(text);
-    fprintf(stderr, "p2popt %s: %s (see p2popt %s --help)\n", self->name, text, self->name);
+    fprintf(stderr, "%s %s: %s (see %s %s --help)\n", command_program, self->name, text, command_program, self->name);
     return EXIT_USAGE;
 }
 
@@ -135,7 +137,7 @@ command_unknown_word(const command *self, const char *prefix, const char *word, 
 int
 command_failure(const command *self, p2p_status status)
 {
-    fprintf(stderr, "p2popt %s: %s\n", self->name, p2p_last_error());
+    fprintf(stderr, "%s %s: %s\n", command_program, self->name, p2p_last_error());
     json_note_error(p2p_last_error());
     return status == P2P_EINVAL || status == P2P_EPARSE || status == P2P_ENOTSUP ? EXIT_USAGE : EXIT_RUN;
 }
@@ -154,8 +156,8 @@ command_flush(const command *self)
         return command_failure(self, p2p_fail(P2P_EIO, "the result cannot be written as JSON"));
     if (fflush(stdout) == 0 && !ferror(stdout))
         return EXIT_OK;
-    fprintf(stderr, "p2popt%s%s: standard output: %s\n", self != NULL ? " " : "", self != NULL ? self->name : "",
-            strerror(errno));
+    fprintf(stderr, "%s%s%s: standard output: %s\n", command_program, self != NULL ? " " : "",
+            self != NULL ? self->name : "", strerror(errno));
     return EXIT_RUN;
 }
 

@@ -1,4 +1,4 @@
-/* A subcommand of the tool, and what all of them share. */
+/* A command of p2popt or p2popt-lab, and what all of them share. */
 #ifndef COMMAND_H
 #define COMMAND_H
 
@@ -24,9 +24,8 @@ typedef struct {
     int (*run)(int argc, char **argv); /* argv[0] is the command's name; returns an exit status */
 } command;
 
-#define P2P_COMMAND(name) extern const command name##_command;
-#include "commands.def"
-#undef P2P_COMMAND
+/** Name of the running program, for help texts and messages. program_main sets it. */
+extern const char *command_program;
 
 /** Call this before self->run. With --json, the process then prints an object even if it fails (json_output.h). */
 void command_begin(const command *self, int argc, char **argv);
@@ -40,7 +39,7 @@ int command_next_option(const command *self, int argc, char **argv);
 /** For commands without operands: anything left after the options is a usage error and exit. */
 void command_no_operands(const command *self, int argc, char **argv);
 
-/** One line on stderr, "p2popt NAME: ...", with a hint at --help; returns EXIT_USAGE. */
+/** One line on stderr, "PROGRAM NAME: ...", with a hint at --help; returns EXIT_USAGE. */
 int command_usage_error(const command *self, const char *format, ...) P2P_PRINTF(2, 3);
 /** Print the usage error for a word that is none of `names`, such as "a, b or c". The message begins with `prefix`. */
 int command_unknown_word(const command *self, const char *prefix, const char *word, const char *names);
@@ -48,7 +47,7 @@ int command_unknown_word(const command *self, const char *prefix, const char *wo
 /** The library's last message on stderr; returns EXIT_USAGE for P2P_EINVAL, EPARSE and ENOTSUP, else EXIT_RUN. */
 int command_failure(const command *self, p2p_status status);
 
-/** Flush stdout: EXIT_OK, or EXIT_RUN with a message if what was printed could not be written. self NULL: of p2popt itself. */
+/** Flush stdout: EXIT_OK, or EXIT_RUN with a message if what was printed could not be written. self may be NULL. */
 int command_flush(const command *self);
 
 /** Seconds on a monotonic clock. */

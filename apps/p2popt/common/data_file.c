@@ -1,5 +1,6 @@
 #include "common/data_file.h"
 
+#include "common/command.h"
 #include "common/progress.h"
 
 #include <math.h>
@@ -12,9 +13,9 @@ data_file_report(const p2p_data *data, const char *path)
     if (p2p_data_schema(data)->column_count == 0 || strncmp(path, "sample:", 7) == 0)
         return;
     progress_clear();
-    fprintf(stderr, "p2popt: %s: %s\n", path, p2p_data_summary(data));
+    fprintf(stderr, "%s: %s: %s\n", command_program, path, p2p_data_summary(data));
     for (size_t i = 0; p2p_data_guess(data, i) != NULL; i++)
-        fprintf(stderr, "p2popt: notice: %s\n", p2p_data_guess(data, i));
+        fprintf(stderr, "%s: notice: %s\n", command_program, p2p_data_guess(data, i));
 }
 
 /* Returns 1 if the problem has the option intercept, and the spec does not switch it on. */

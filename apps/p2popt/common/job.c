@@ -1,19 +1,42 @@
 #include "common/job.h"
 
+#include "common/command.h"
 #include "os_process.h"
 
 #include <errno.h>
+#include <libgen.h>
+#include <limits.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+/* PATH is not searched, because it may have another version of the program. */
+static p2p_status
+find_program(char path[PATH_MAX], const char *name)
+{
+    char own[PATH_MAX] = "";
+
+    strcpy(path, P2PI_OS_OWN_PROGRAM);
+    if (strcmp(name, command_program) == 0)
+        return P2P_OK;
+    if (readlink(P2PI_OS_OWN_PROGRAM, own, sizeof own - 1) < 0)
+        return p2p_fail(P2P_EIO, P2PI_OS_OWN_PROGRAM ": %s", strerror(errno));
+    if (snprintf(path, PATH_MAX, "%s/%s", dirname(own), name) >= PATH_MAX || access(path, X_OK) != 0)
+        return p2p_fail(P2P_EIO, "%s: expected this program in the folder of %s", path, command_program);
+    return P2P_OK;
+}
+
 p2p_status
 job_start(tool_job *self, char *const argv[])
 {
     const pid_t parent = getpid();
+    char path[PATH_MAX];
+    const p2p_status st = find_program(path, argv[0]);
 
+    if (st != P2P_OK)
+        return st;
     self->out = tmpfile();
     self->err = tmpfile();
     self->pid = self->out != NULL && self->err != NULL ? fork() : -1;
@@ -21,7 +44,7 @@ job_start(tool_job *self, char *const argv[])
         p2pi_os_end_with_parent();
         if (getppid() == parent && dup2(fileno(self->out), STDOUT_FILENO) >= 0 &&
             dup2(fileno(self->err), STDERR_FILENO) >= 0)
-            execv(P2PI_OS_OWN_PROGRAM, argv);
+            execv(path, argv);
         _exit(127);
     }
     if (self->pid > 0)

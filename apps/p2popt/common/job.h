@@ -1,4 +1,4 @@
-/* A job runs this program in a child process, and keeps its output in temporary files. */
+/* A job runs a command of p2popt or p2popt-lab in a child process, and keeps its output in temporary files. */
 #ifndef JOB_H
 #define JOB_H
 
@@ -12,7 +12,7 @@ typedef struct {
     double cpu_seconds; /* user and system time, set by job_wait */
 } tool_job;
 
-/** Start `p2popt ARGV[1]...`; argv ends with NULL. P2P_EIO. */
+/** Start the program argv[0], which is this one or is in the same folder. argv ends with NULL. P2P_EIO. */
 p2p_status job_start(tool_job *self, char *const argv[]);
 
 /** Wait for any of the jobs; returns which has ended, or count after an interruption by a signal. */

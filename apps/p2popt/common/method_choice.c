@@ -1,31 +1,23 @@
 #include "common/method_choice.h"
 
+#include "common/link_list.h"
 #include "common/swarm_arguments.h"
-#include "study/plan_quantity.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-static int
-read_links(p2p_sim_links *links, const char *text)
+static void
+take_link(const command *cmd, method_choice *self, const char *argument)
 {
-    const char *comma, *end;
+    link_list links = { .count = 0 };
 
-    links->bandwidth = quantity_bandwidth(text, &comma);
-    if (comma == text || *comma != ',')
-        return 0;
-    links->latency = quantity_seconds(comma + 1, &end);
-    return end > comma + 1 && *end == '\0';
-}
-
-p2p_sim_links
-links_argument(const command *cmd, const char *text)
-{
-    p2p_sim_links links = { 0 };
-
-    if (!read_links(&links, text))
-        exit(command_usage_error(cmd, "--links %s: expected a rate and a latency, such as 56kbit,100ms", text));
-    return links;
+    link_list_take(cmd, &links, argument);
+    if (links.count > 1)
+        exit(command_usage_error(cmd, "--links %s has %zu links: expected one. p2popt tune compares several",
+                                 argument, links.count));
+    self->rules.latency = links.link->latency;
+    self->rules.bandwidth = links.link->bandwidth;
+    self->links_given = 1;
 }
 
 int
@@ -36,13 +28,8 @@ method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swarm, in
         if (self->method != NULL && p2p_swarm_set(swarm, "method", argument) != P2P_OK)
             exit(command_usage_error(cmd, "--method %s: %s", argument, p2p_last_error()));
     }
-    if (opt == OPTION_LINKS) {
-        const p2p_sim_links links = links_argument(cmd, argument);
-
-        self->rules.latency = links.latency;
-        self->rules.bandwidth = links.bandwidth;
-        self->links_given = 1;
-    }
+    if (opt == OPTION_LINKS)
+        take_link(cmd, self, argument);
     if (self->links_given && self->method != NULL)
         exit(
             command_usage_error(cmd, "--links has no effect with --method %s: expected --method auto", self->method));

@@ -11,18 +11,15 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS };
 /* clang-format off */
 #define METHOD_CHOICE_OPTIONS(links) \
     { "method", OPTION_METHOD, "SPEC", "the algorithm; auto also chooses topology and compressor, unless given [auto]" }, \
-    { "links", OPTION_LINKS, "RATE,LATENCY", "links that --method auto assumes [" links "]" }
+    { "links", OPTION_LINKS, "RATE[,LATENCY]", "links that --method auto assumes [" links "]" }
 /* clang-format on */
 
 /** It starts zeroed, with the default links of the command. */
 typedef struct {
-    const char *method; /* of the user, or "plan"; NULL: auto */
+    const char *method; /* of the user, or "tuned"; NULL: auto */
     int links_given;
     p2p_choice rules;
 } method_choice;
-
-/** Parse the argument of --links. A wrong one is a usage error, and exits. */
-p2p_sim_links links_argument(const command *cmd, const char *text);
 
 /** Returns 1 if the option is one of METHOD_CHOICE_OPTIONS. A wrong argument is a usage error, and exits. */
 int method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swarm, int opt, const char *argument);

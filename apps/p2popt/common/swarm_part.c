@@ -1,6 +1,6 @@
 #include "common/swarm_part.h"
 
-#include "operate/certificate.h"
+#include "common/certificate.h"
 
 #include <stdlib.h>
 
@@ -15,7 +15,7 @@ void
 swarm_part_notice(const p2p_topology *topology)
 {
     if (p2p_topology_notice(topology)[0] != '\0')
-        fprintf(stderr, "p2popt: %s: %s\n", p2p_topology_spec(topology), p2p_topology_notice(topology));
+        fprintf(stderr, "%s: %s: %s\n", command_program, p2p_topology_spec(topology), p2p_topology_notice(topology));
 }
 
 p2p_status

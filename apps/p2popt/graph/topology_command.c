@@ -1,5 +1,5 @@
 /* p2popt topology: makes, converts, checks, describes and draws topologies. */
-#include "common/command.h"
+#include "commands.h"
 #include "common/json_output.h"
 #include "graph/topology_attackers.h"
 #include "graph/topology_draw.h"

@@ -1,5 +1,5 @@
 /* p2popt predict: applies a model to new rows. */
-#include "common/command.h"
+#include "commands.h"
 #include "common/data_file.h"
 #include "common/json_output.h"
 #include "common/output_file.h"

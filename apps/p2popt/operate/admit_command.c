@@ -1,5 +1,5 @@
 /* p2popt admit: have running nodes go by the keys that their swarm description has now. */
-#include "common/command.h"
+#include "commands.h"
 #include "operate/control_socket.h"
 
 #include <stdio.h>

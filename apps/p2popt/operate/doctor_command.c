@@ -1,5 +1,5 @@
 /* p2popt doctor: whether this machine has what a node needs, and whether it is quick. */
-#include "common/command.h"
+#include "commands.h"
 #include "common/json_output.h"
 
 #include <cblas.h>

@@ -1,12 +1,13 @@
 /* p2popt init: a commented swarm description, a certificate for each node, and how to start them. */
-#include "common/command.h"
+#include "commands.h"
+#include "common/certificate.h"
+#include "common/link_list.h"
 #include "common/method_choice.h"
 #include "common/swarm_arguments.h"
 #include "common/swarm_part.h"
+#include "common/tuned_swarm.h"
 #include "graph/topology_attackers.h"
-#include "operate/certificate.h"
 #include "operate/host_list.h"
-#include "run/run_plan.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -21,7 +22,7 @@ enum {
     OPTION_HOST,
     OPTION_PLACEMENT,
     OPTION_PORT_BASE,
-    OPTION_PLAN,
+    OPTION_TUNED,
     OPTION_FORCE
 };
 enum { MAX_NODES = 65535, PATH_SIZE = 4096 };
@@ -33,18 +34,18 @@ typedef struct {
     int force;
     int has_problem; /* --problem or --data is given */
     method_choice choice;
-} plan;
+} init_request;
 
 static command self;
 
 static void
-certificate_path(char path[PATH_SIZE], const plan *p, size_t rank)
+certificate_path(char path[PATH_SIZE], const init_request *p, size_t rank)
 {
     snprintf(path, PATH_SIZE, "%s/node-%zu.cert", p->output, rank);
 }
 
 static void
-remove_certificates(const plan *p, size_t count)
+remove_certificates(const init_request *p, size_t count)
 {
     char path[PATH_SIZE];
 
@@ -63,7 +64,7 @@ secured(const p2p_swarm *swarm)
 }
 
 static p2p_status
-add_nodes(plan *p, p2p_swarm *swarm, p2p_identity *identities)
+add_nodes(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     p2p_status st = P2P_OK;
 
@@ -80,7 +81,7 @@ add_nodes(plan *p, p2p_swarm *swarm, p2p_identity *identities)
 }
 
 static p2p_status
-write_certificates(const plan *p, const p2p_identity *identities)
+write_certificates(const init_request *p, const p2p_identity *identities)
 {
     p2p_status st = P2P_OK;
     size_t rank;
@@ -126,7 +127,7 @@ warn_of_topology(const p2p_swarm *swarm, const p2p_topology *topology)
 
 /* The description is checked as a whole before anything is written, and written last. */
 static p2p_status
-write_all(plan *p, p2p_swarm *swarm, p2p_identity *identities)
+write_all(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     const p2p_topology *topology;
     char path[PATH_SIZE];
@@ -151,7 +152,7 @@ write_all(plan *p, p2p_swarm *swarm, p2p_identity *identities)
 }
 
 static void
-print_hints(const plan *p, const p2p_swarm *swarm)
+print_hints(const init_request *p, const p2p_swarm *swarm)
 {
     method_choice_print(&self, &p->choice);
     if (!p->has_problem)
@@ -173,16 +174,16 @@ static const command_option options[] = {
     { "host", OPTION_HOST, "HOST", "name, IPv4 or IPv6 address, or nat; repeat it or use commas [127.0.0.1]" },
     { "placement", OPTION_PLACEMENT, "turns|blocks", "ranks go to the hosts in turn, or in blocks [turns]" },
     { "port-base", OPTION_PORT_BASE, "PORT", "the first port on each host [5600]" },
-    METHOD_CHOICE_OPTIONS("10mbit,30ms"),
-    RUN_PLAN_OPTION(OPTION_PLAN),
+    METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
+    TUNED_OPTION(OPTION_TUNED),
     { "force", OPTION_FORCE, NULL, "replace files that exist" },
     { NULL, 0, NULL, NULL }
 };
 
 static void
-read_arguments(plan *p, p2p_swarm *swarm, int argc, char **argv)
+read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
 {
-    const char *plan_file = NULL;
+    const char *tuned_file = NULL;
     int opt;
 
     p->hosts.port_base = 5600;
@@ -205,8 +206,8 @@ read_arguments(plan *p, p2p_swarm *swarm, int argc, char **argv)
         case OPTION_PORT_BASE:
             p->hosts.port_base = (int)command_integer(&self, "port-base", optarg, 1, 65535);
             break;
-        case OPTION_PLAN:
-            plan_file = optarg;
+        case OPTION_TUNED:
+            tuned_file = optarg;
             p->has_problem = 1;
             break;
         case OPTION_FORCE:
@@ -220,7 +221,7 @@ read_arguments(plan *p, p2p_swarm *swarm, int argc, char **argv)
             swarm_arguments_take(&self, swarm, opt, optarg);
         }
     command_no_operands(&self, argc, argv);
-    run_plan_take(&self, plan_file, swarm, &p->nodes, &p->choice);
+    tuned_swarm_take(&self, tuned_file, swarm, &p->nodes, &p->choice);
     if (p->nodes == 0)
         exit(command_usage_error(&self, "--nodes is missing"));
     if (p->output == NULL || strlen(p->output) > PATH_SIZE - 64)
@@ -233,7 +234,7 @@ read_arguments(plan *p, p2p_swarm *swarm, int argc, char **argv)
 static int
 run(int argc, char **argv)
 {
-    static plan p = { .choice.rules = { .latency = 0.03, .bandwidth = 1.25e6 } };
+    static init_request p = { .choice.rules = { .latency = 0.03, .bandwidth = 1.25e6 } };
     p2p_identity *identities;
     p2p_swarm *swarm;
     p2p_status st;

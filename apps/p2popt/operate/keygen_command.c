@@ -1,6 +1,6 @@
 /* p2popt keygen: a node's key pair as a czmq certificate. */
-#include "common/command.h"
-#include "operate/certificate.h"
+#include "commands.h"
+#include "common/certificate.h"
 
 #include <sodium.h>
 #include <stdio.h>

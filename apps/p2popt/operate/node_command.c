@@ -1,11 +1,11 @@
 /* p2popt node: one node of a swarm, from the swarm's description and the node's own certificate. */
-#include "common/command.h"
+#include "commands.h"
+#include "common/certificate.h"
 #include "common/data_file.h"
 #include "common/json_output.h"
 #include "common/output_file.h"
 #include "common/progress.h"
 #include "common/saving_arguments.h"
-#include "operate/certificate.h"
 #include "operate/control_socket.h"
 #include "operate/log_file.h"
 #include "operate/log_level.h"

@@ -1,7 +1,7 @@
 /* p2popt status: how a running node and its neighbours stand. */
-#include "common/command.h"
+#include "commands.h"
+#include "common/certificate.h"
 #include "common/json_output.h"
-#include "operate/certificate.h"
 #include "operate/control_socket.h"
 #include "operate/status_page.h"
 #include "run/progress_line.h"

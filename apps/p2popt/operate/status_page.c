@@ -1,6 +1,6 @@
 #include "operate/status_page.h"
 
-#include "operate/certificate.h"
+#include "common/certificate.h"
 #include "web/swarm_poll.h"
 
 #include <signal.h>

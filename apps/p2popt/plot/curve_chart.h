@@ -2,8 +2,8 @@
 #ifndef CURVE_CHART_H
 #define CURVE_CHART_H
 
+#include "common/plot.h"
 #include "plot/curve_set.h"
-#include "plot/plot.h"
 
 typedef struct {
     curve_quantity x, y; /* CURVE_QUANTITIES: automatic */

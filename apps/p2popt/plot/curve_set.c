@@ -1,7 +1,7 @@
 #include "plot/curve_set.h"
 
 #include "common/json_number.h"
-#include "study/sweep_table.h"
+#include "sweep/sweep_table.h"
 
 #include <dirent.h>
 #include <errno.h>

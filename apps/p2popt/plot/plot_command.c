@@ -1,5 +1,5 @@
 /* p2popt plot: draws the curves of runs, of sweeps, and of compared compressors. */
-#include "common/command.h"
+#include "commands.h"
 #include "plot/curve_chart.h"
 
 #include <stdlib.h>

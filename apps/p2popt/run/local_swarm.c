@@ -1,7 +1,7 @@
 #include "run/local_swarm.h"
 
+#include "common/certificate.h"
 #include "common/command.h"
-#include "operate/certificate.h"
 #include "os_descriptor.h"
 #include "os_process.h"
 #include "run/report_pipe.h"

@@ -1,5 +1,5 @@
 /* p2popt run: a whole swarm on this machine, as processes (tcp, ipc), as threads (inproc), or simulated (sim). */
-#include "common/command.h"
+#include "commands.h"
 #include "common/data_file.h"
 #include "common/json_output.h"
 #include "common/method_choice.h"
@@ -8,6 +8,7 @@
 #include "common/saving_arguments.h"
 #include "common/swarm_arguments.h"
 #include "common/swarm_part.h"
+#include "common/tuned_swarm.h"
 #include "model/model_file.h"
 #include "operate/log_level.h"
 #include "optima/known_optimum.h"
@@ -17,7 +18,6 @@
 #include "run/local_swarm.h"
 #include "run/monitor.h"
 #include "run/progress_line.h"
-#include "run/run_plan.h"
 #include "run/run_profile.h"
 #include "run/run_results.h"
 #include "run/slow_run.h"
@@ -36,7 +36,7 @@ enum {
     OPTION_TRANSPORT,
     OPTION_OUTPUT,
     OPTION_OPTIMUM,
-    OPTION_PLAN,
+    OPTION_TUNED,
     OPTION_PROFILE,
     OPTION_JSON,
     OPTION_QUIET,
@@ -49,7 +49,7 @@ enum { MAX_NODES = 10000000, PARAMETERS_SIZE = 512 };
 
 typedef struct {
     size_t nodes;
-    const char *transport, *output, *optimum, *log_level, *plan, *profile;
+    const char *transport, *output, *optimum, *log_level, *tuned, *profile;
     const char *byzantine;       /* NULL: all nodes are honest */
     unsigned char *is_byzantine; /* a node each */
     int json, quiet, level, allow_missing;
@@ -551,8 +551,8 @@ static const command_option options[] = {
     { "output", OPTION_OUTPUT, "DIR", "folder for model.json, run.jsonl and solution.npy" },
     { "optimum", OPTION_OPTIMUM, "auto|none|FILE", "source of the known optimum [auto]" },
     METHOD_CHOICE_OPTIONS("from the transport"),
-    RUN_PLAN_OPTION(OPTION_PLAN),
-    { "profile", OPTION_PROFILE, "FILE", "file for the times of a round, which p2popt plan --model reads" },
+    TUNED_OPTION(OPTION_TUNED),
+    { "profile", OPTION_PROFILE, "FILE", "file for the times of a round, which p2popt-lab plan --model reads" },
     SAVING_OPTIONS,
     { "json", OPTION_JSON, NULL, "print one JSON object at the end, and nothing else, on standard output" },
     ALLOW_MISSING_OPTION(OPTION_ALLOW_MISSING),
@@ -581,7 +581,8 @@ check_profile(const local_run *run)
 
     if (run->profile != NULL && strcmp(compressor, "identity") != 0)
         exit(command_usage_error(
-            &self, "--profile %s: compressor \"%s\": expected identity, because p2popt plan times the compressors",
+            &self,
+            "--profile %s: compressor \"%s\": expected identity, because p2popt-lab plan times the compressors",
             run->profile, compressor));
     if (run->profile != NULL && !in_processes(run))
         exit(command_usage_error(&self, "--profile %s: expected --transport tcp or ipc, whose nodes are processes",
@@ -608,8 +609,8 @@ take_option(local_run *run, int opt)
     case OPTION_OPTIMUM:
         run->optimum = optarg;
         break;
-    case OPTION_PLAN:
-        run->plan = optarg;
+    case OPTION_TUNED:
+        run->tuned = optarg;
         break;
     case OPTION_PROFILE:
         run->profile = optarg;
@@ -651,7 +652,7 @@ read_arguments(local_run *run, int argc, char **argv)
     /* Nodes wait while their reports are taken in, so that there are none on the way where rounds are timed. */
     if (!swarm_arguments_given("report-every") && run->profile != NULL)
         p2p_swarm_set(run->swarm, "report-every", "0");
-    run_plan_take(&self, run->plan, run->swarm, &run->nodes, &run->choice);
+    tuned_swarm_take(&self, run->tuned, run->swarm, &run->nodes, &run->choice);
     check_profile(run);
 }
 

@@ -1,4 +1,4 @@
-/* Where the time of a run's rounds went, as a file that p2popt plan takes for a model. */
+/* Where the time of a run's rounds went, as a file that p2popt-lab plan takes for a model. */
 #ifndef RUN_PROFILE_H
 #define RUN_PROFILE_H
 

@@ -1,6 +1,7 @@
-/* p2popt tune: find the fastest method, compressor, topology and parameters for one network. */
+/* p2popt tune: find the fastest method, compressor, topology and parameters for each network. */
+#include "commands.h"
 #include "common/json_output.h"
-#include "common/method_choice.h"
+#include "common/link_list.h"
 #include "common/progress.h"
 #include "common/swarm_arguments.h"
 #include "tune/tune_report.h"
@@ -8,25 +9,25 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { OPTION_NODES = 256, OPTION_TRANSPORT, OPTION_JSON, OPTION_QUIET };
+enum { OPTION_NODES = 256, OPTION_LINKS, OPTION_TRANSPORT, OPTION_JSON, OPTION_QUIET };
 enum { MAX_NODES = 100000 };
-
-#define USUAL_LINKS "10mbit,30ms"
 
 static const command_option options[] = {
     { "nodes", OPTION_NODES, "N", "number of nodes [the size of the topology]" },
-    { "links", OPTION_LINKS, "RATE,LATENCY", "line of each node, as p2popt probe measures it [" USUAL_LINKS "]" },
+    { "links", OPTION_LINKS, "RATE[,LATENCY],...",
+      "link of each node. Each rate begins another link to compare [" LINK_DEFAULT "]" },
     { "transport", OPTION_TRANSPORT, "SPEC", "simulated network instead of --links, such as sim:cpu=1,slow=10" },
     TUNE_REQUEST_OPTIONS,
-    { "json", OPTION_JSON, NULL, "print one JSON object, which --plan of run and init reads" },
+    { "json", OPTION_JSON, NULL, "print one JSON object, which --tuned of run and init reads" },
     { "quiet", OPTION_QUIET, NULL, "print only the best trial" },
     { NULL, 0, NULL, NULL }
 };
 
 typedef struct {
     tune_request request;
-    const char *links, *transport;
-    int json, quiet;
+    link_list links;
+    const char *transport;
+    int default_link, json, quiet;
 } tuning;
 
 static command self;
@@ -37,11 +38,12 @@ set_network(tuning *t)
     p2p_sim_links links = { .size = sizeof links };
 
     if (t->transport == NULL) {
-        links = links_argument(&self, t->links != NULL ? t->links : USUAL_LINKS);
-        tune_request_links(&t->request, links.bandwidth, links.latency);
+        t->default_link = t->links.count == 0;
+        if (t->default_link)
+            link_list_take(&self, &t->links, LINK_DEFAULT);
         return;
     }
-    if (t->links != NULL)
+    if (t->links.count > 0)
         exit(command_usage_error(&self, "--links and --transport: expected one of them"));
     if (p2p_sim_links_parse(t->transport, &links) != P2P_OK)
         exit(command_usage_error(&self, "--transport %s: %s", t->transport, p2p_last_error()));
@@ -60,7 +62,7 @@ read_arguments(tuning *t, int argc, char **argv)
         if (opt == OPTION_NODES)
             t->request.nodes = (size_t)command_integer(&self, "nodes", optarg, 1, MAX_NODES);
         else if (opt == OPTION_LINKS)
-            t->links = optarg;
+            link_list_take(&self, &t->links, optarg);
         else if (opt == OPTION_TRANSPORT)
             t->transport = optarg;
         else if (opt == OPTION_JSON)
@@ -75,20 +77,62 @@ read_arguments(tuning *t, int argc, char **argv)
         progress_quiet();
 }
 
-static int
-report(const tuning *t, const tuner *search)
+static void
+print_text(const tuning *t, const tuner *search, size_t network)
 {
-    if (t->links == NULL && t->transport == NULL)
-        fputs("p2popt tune: notice: the seconds are for --links " USUAL_LINKS ". p2popt probe measures your links\n",
+    if (t->links.count > 1)
+        printf("%s--links %s\n", network > 0 ? "\n" : "", t->links.link[network].text);
+    if (!t->quiet)
+        tune_report_table(search);
+    tune_report_best(search);
+    fflush(stdout);
+}
+
+/* With --json, the result is appended to `results`. */
+static p2p_status
+search_network(tuning *t, tuner *search, size_t network, json_t *results)
+{
+    const node_link *link = &t->links.link[network];
+    p2p_status st;
+
+    if (t->transport == NULL)
+        tune_request_links(&t->request, link->bandwidth, link->latency);
+    if ((st = tuner_search(search)) != P2P_OK)
+        return st;
+    if (t->default_link)
+        fputs("p2popt tune: notice: the seconds are for --links " LINK_DEFAULT ". p2popt probe measures your links\n",
               stderr);
     tune_report_notices(search);
-    if (!t->json && !t->quiet)
-        tune_report_table(search);
-    if (t->json)
-        json_print(tune_report_json(search), JSON_COMPACT);
-    else
-        tune_report_best(search);
-    return command_flush(&self) == EXIT_OK && search->best != NULL ? EXIT_OK : EXIT_RUN;
+    if (!t->json) {
+        print_text(t, search, network);
+        return P2P_OK;
+    }
+    if (json_array_append_new(results, tune_report_json(search)) != 0)
+        return p2p_fail(P2P_ENOMEM, "no memory for the result");
+    if (t->transport == NULL)
+        json_object_set_new(json_array_get(results, network), "link", json_string(link->text));
+    return P2P_OK;
+}
+
+static int
+search_all(tuning *t, tuner *search)
+{
+    const size_t networks = t->transport != NULL ? 1 : t->links.count;
+    json_t *results = json_array();
+    size_t reached = 0;
+    p2p_status st = P2P_OK;
+
+    for (size_t i = 0; i < networks && st == P2P_OK && !tuner_was_stopped(); i++) {
+        st = search_network(t, search, i, results);
+        reached += search->best != NULL;
+    }
+    if (st == P2P_OK && t->json)
+        json_print(networks > 1 ? json_pack("{s:O}", "links", results) : json_incref(json_array_get(results, 0)),
+                   JSON_COMPACT);
+    json_decref(results);
+    if (st != P2P_OK)
+        return command_failure(&self, st);
+    return command_flush(&self) == EXIT_OK && reached == networks ? EXIT_OK : EXIT_RUN;
 }
 
 static int
@@ -103,9 +147,8 @@ run(int argc, char **argv)
     if ((st = tune_request_open(&t.request, &self)) != P2P_OK)
         return command_failure(&self, st);
     read_arguments(&t, argc, argv);
-    if ((st = tuner_open(&search, &t.request)) == P2P_OK)
-        st = tuner_search(&search);
-    code = st == P2P_OK ? report(&t, &search) : command_failure(&self, st);
+    st = tuner_open(&search, &t.request);
+    code = st == P2P_OK ? search_all(&t, &search) : command_failure(&self, st);
     tuner_close(&search);
     p2p_swarm_destroy(&t.request.swarm);
     return code;

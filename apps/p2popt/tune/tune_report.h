@@ -1,4 +1,4 @@
-/* The result of a search, as text and as JSON. --plan reads the JSON (run/run_plan.h). */
+/* The result of a search, as text and as JSON. --tuned reads the JSON (common/tuned_swarm.h). */
 #ifndef TUNE_REPORT_H
 #define TUNE_REPORT_H
 

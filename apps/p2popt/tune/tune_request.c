@@ -22,8 +22,9 @@ tune_request_links(tune_request *self, double bandwidth, double latency)
     snprintf(self->transport, sizeof self->transport, "sim:latency=%g,line=%g,cpu=1", latency, bandwidth);
 }
 
-void
-tune_request_name(tune_request *self, const char *key, const char *spec)
+/* key: "method" or "compressor". */
+static void
+add_spec(tune_request *self, const char *key, const char *spec)
 {
     named_specs *list = strcmp(key, "method") == 0 ? &self->methods : &self->compressors;
     p2p_swarm *check;
@@ -59,7 +60,7 @@ take_key(tune_request *self, int opt, const char *argument)
     if (strcmp(key, "tolerance") == 0)
         set_goal(self, GOAL_TOLERANCE, command_number(self->command, key, argument, 1e-300, 1e300));
     if (strcmp(key, "method") == 0 || strcmp(key, "compressor") == 0)
-        tune_request_name(self, key, argument);
+        add_spec(self, key, argument);
     else
         swarm_arguments_take(self->command, self->swarm, opt, argument);
 }

@@ -1,4 +1,4 @@
-/* The question of tune and plan: which settings reach this goal soonest, with this problem on this network? */
+/* The question of tune: which settings reach this goal soonest, with this problem on this network? */
 #ifndef TUNE_REQUEST_H
 #define TUNE_REQUEST_H
 
@@ -58,8 +58,6 @@ p2p_status tune_request_open(tune_request *self, const command *cmd);
 
 /** Take one of TUNE_REQUEST_OPTIONS or a key of the swarm. A wrong argument is a usage error, and exits. */
 void tune_request_take(tune_request *self, int opt, const char *argument);
-/** Add a spec to try, with the same errors. key: "method" or "compressor". */
-void tune_request_name(tune_request *self, const char *key, const char *spec);
 /** Give each node one link of `bandwidth` bytes per second. Each node computes as fast as this machine. */
 void tune_request_links(tune_request *self, double bandwidth, double latency);
 

@@ -27,6 +27,12 @@ on_signal(int number)
     stop = 1;
 }
 
+int
+tuner_was_stopped(void)
+{
+    return stop;
+}
+
 /* ---- one trial */
 
 double

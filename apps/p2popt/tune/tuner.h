@@ -1,5 +1,5 @@
 /*
- * The search of tune and plan. It tries all candidates, and then improves the numbers of the best ones by a coordinate
+ * The search of tune. It tries all candidates, and then improves the numbers of the best ones by a coordinate
  * search. A trial ends as soon as it cannot win, so a good first candidate makes the others cheap.
  */
 #ifndef TUNER_H
@@ -28,6 +28,9 @@ void tuner_close(tuner *self);
  * @return P2P_OK, also if no trial has reached the goal; P2P_EINVAL if all were refused; P2P_ENOMEM.
  */
 p2p_status tuner_search(tuner *self);
+
+/** Returns 1 if a signal has ended a search. */
+int tuner_was_stopped(void);
 
 /** Returns the seconds or bits to the goal, or INFINITY if the trial is NULL or has not reached it. */
 double tuner_cost(const tuner *self, const tune_trial *trial);

@@ -1,7 +1,7 @@
 /* The test of fit against another implementation, and what it promises: level, power, and what shared bits gain. */
+#include "gof/gof_domain.h"
+#include "gof/gof_statistic.h"
 #include "runner.h"
-#include "study/gof_domain.h"
-#include "study/gof_statistic.h"
 
 #include <jansson.h>
 #include <math.h>

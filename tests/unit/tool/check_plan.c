@@ -1,6 +1,6 @@
 /* The planner against closed forms, against every possible plan of a small job, and against another implementation. */
+#include "plan/plan_search.h"
 #include "runner.h"
-#include "study/plan_search.h"
 
 #include <jansson.h>
 #include <math.h>

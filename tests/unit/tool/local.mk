@@ -6,10 +6,10 @@ TESTS += check_tool
 check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/check_failure_reasons.c %D%/check_monitor.c %D%/check_output_file.c %D%/check_plan.c %D%/check_report_pipe.c \
 	apps/p2popt/common/data_file.c $(tool_progress_sources) \
 	apps/p2popt/optima/equilibrium.c apps/p2popt/run/failure_reasons.c apps/p2popt/run/iterates.c apps/p2popt/run/monitor.c apps/p2popt/optima/objective.c apps/p2popt/optima/optimum.c apps/p2popt/optima/proximal_optimum.c \
-	apps/p2popt/study/gof_domain.c apps/p2popt/study/gof_statistic.c apps/p2popt/study/plan_search.c apps/p2popt/study/step_model.c \
+	apps/p2popt-lab/gof/gof_domain.c apps/p2popt-lab/gof/gof_statistic.c apps/p2popt-lab/plan/plan_search.c apps/p2popt-lab/plan/step_model.c \
 	apps/p2popt/operate/log_level.c apps/p2popt/operate/node_health.c apps/p2popt/web/dashboard.c apps/p2popt/web/swarm_view.c \
 	apps/p2popt/common/output_file.c apps/p2popt/run/report_pipe.c
-check_tool_CPPFLAGS = $(unit_cppflags) -I$(top_srcdir)/apps/p2popt $(os_cppflags)
+check_tool_CPPFLAGS = $(unit_cppflags) $(tool_cppflags) -I$(top_srcdir)/apps/p2popt-lab
 check_tool_CFLAGS = $(unit_cflags) $(JANSSON_CFLAGS)
 check_tool_LDADD = libunit.la libp2popt.la libos.la $(LAPACKE_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
 

@@ -1,0 +1,190 @@
+/* p2popt-lab claim: tests the claims of papers. */
+#include "claim/claim_file.h"
+#include "claim/claim_plot.h"
+#include "claim/claim_report.h"
+#include "common/output_file.h"
+#include "lab_commands.h"
+
+#include <signal.h>
+#include <stdlib.h>
+
+enum { OPTION_ALL = 256, OPTION_SHORT, OPTION_SEED, OPTION_OUTPUT };
+enum { EXIT_NOT_REPRODUCED = 3 };
+
+static const command_option options[] = {
+    { "all", OPTION_ALL, NULL, "test all installed claims, and print one line for each" },
+    { "short", OPTION_SHORT, NULL, "use one seed, and do not tune" },
+    { "seed", OPTION_SEED, "N", "first of the three seeds [1]" },
+    { "output", OPTION_OUTPUT, "DIR", "folder for table.md and the plots [claims with --all, else none]" },
+    { NULL, 0, NULL, NULL },
+};
+
+typedef struct {
+    int all, short_form;
+    unsigned seed;
+    const char *output; /* NULL: no files */
+    output_file table;
+    int no_gnuplot;
+    size_t reproduced, unexplained;
+    int failure; /* exit status of the last error; 0: none */
+} testing;
+
+static volatile sig_atomic_t stop;
+
+static void
+on_signal(int number)
+{
+    (void)number;
+    stop = 1;
+}
+
+/* A signal interrupts the wait for a trial, whose temporary files are then removed. */
+static void
+catch_signals(void)
+{
+    const struct sigaction action = { .sa_handler = on_signal };
+
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+    sigaction(SIGHUP, &action, NULL);
+}
+
+/* An error is reported at once, and the other claims are still tested. */
+static int
+succeeds(testing *t, p2p_status st)
+{
+    if (st != P2P_OK)
+        t->failure = command_failure(&claim_command, st);
+    return st == P2P_OK;
+}
+
+static void
+write_plot(testing *t, const claim_experiment *e)
+{
+    const p2p_status st = claim_plot(e, t->output);
+
+    t->no_gnuplot = st == P2P_ENOTSUP;
+    if (t->no_gnuplot)
+        fprintf(stderr, "p2popt-lab claim: only the table is written: %s\n", p2p_last_error());
+    else
+        succeeds(t, st);
+}
+
+static void
+report(testing *t, const claim_experiment *e)
+{
+    t->reproduced += e->reproduced != 0;
+    t->unexplained += !e->reproduced && e->claim->reason == NULL;
+    if (t->all)
+        claim_print_line(stdout, e);
+    else
+        claim_print_report(stdout, e);
+    fflush(stdout);
+    if (t->output == NULL)
+        return;
+    claim_print_row(t->table.stream, e);
+    if (!t->no_gnuplot)
+        write_plot(t, e);
+}
+
+static void
+test_claim(testing *t, const claim *c)
+{
+    claim_experiment e;
+
+    if (succeeds(t, claim_experiment_run(&e, c, t->seed, t->short_form)))
+        report(t, &e);
+    else if (t->output != NULL)
+        claim_print_failed_row(t->table.stream, c, p2p_last_error());
+    claim_experiment_clear(&e);
+}
+
+static p2p_status
+begin_table(testing *t)
+{
+    p2p_status st = output_folder(t->output);
+
+    if (st == P2P_OK && (st = output_begin(&t->table, t->output, "table.md")) == P2P_OK)
+        claim_print_head(t->table.stream);
+    return st;
+}
+
+static void
+test_claims(testing *t, const claim *claims, size_t count)
+{
+    size_t tested = 0;
+
+    if (t->output != NULL && !succeeds(t, begin_table(t)))
+        return;
+    catch_signals();
+    for (; tested < count && !stop; tested++) {
+        if (tested > 0 && !t->all)
+            putchar('\n');
+        test_claim(t, &claims[tested]);
+    }
+    if (tested < count)
+        succeeds(t, p2p_fail(P2P_EIO, "stopped after %zu of %zu claims", tested, count));
+    else if (count > 1)
+        printf("\n%zu of %zu claims are reproduced\n", t->reproduced, count);
+    if (t->output != NULL && succeeds(t, output_commit(&t->table)))
+        printf("results: %s\n", t->table.path);
+}
+
+/* All files are read before the first experiment, so that a mistake costs no time. */
+static void
+handle(testing *t, char *const *names, size_t count, int only_list)
+{
+    claim *claims = calloc(count, sizeof *claims);
+    p2p_status st = P2P_OK;
+
+    if (claims == NULL) {
+        succeeds(t, p2p_fail(P2P_ENOMEM, "no memory for %zu claims", count));
+        return;
+    }
+    for (size_t i = 0; i < count && st == P2P_OK; i++)
+        if ((st = claim_read(&claims[i], names[i])) == P2P_OK && only_list)
+            printf("%-20s %s\n", claims[i].name, claims[i].statement);
+    if (succeeds(t, st) && !only_list)
+        test_claims(t, claims, count);
+    free(claims);
+}
+
+static void
+read_arguments(testing *t, int argc, char **argv)
+{
+    int opt;
+
+    while ((opt = command_next_option(&claim_command, argc, argv)) != -1)
+        if (opt == OPTION_ALL)
+            t->all = 1;
+        else if (opt == OPTION_SHORT)
+            t->short_form = 1;
+        else if (opt == OPTION_SEED)
+            t->seed = (unsigned)command_integer(&claim_command, "seed", optarg, 0, 1000000000);
+        else
+            t->output = optarg;
+    if (argc > 1 && t->all == (optind < argc))
+        exit(command_usage_error(&claim_command, "expected either names of claims or --all"));
+    if (t->all && t->output == NULL)
+        t->output = "claims";
+}
+
+static int
+run(int argc, char **argv)
+{
+    testing t = { .seed = 1 };
+    glob_t installed = { 0 };
+
+    read_arguments(&t, argc, argv);
+    if (optind < argc)
+        handle(&t, argv + optind, (size_t)(argc - optind), 0);
+    else if (succeeds(&t, claim_list(&installed)))
+        handle(&t, installed.gl_pathv, installed.gl_pathc, !t.all);
+    globfree(&installed);
+    if (command_flush(&claim_command) != EXIT_OK)
+        return EXIT_RUN;
+    return t.failure != EXIT_OK ? t.failure : t.unexplained > 0 ? EXIT_NOT_REPRODUCED : EXIT_OK;
+}
+
+const command claim_command = { "claim", "Test the claim of a paper against its competitor",
+                                "[OPTION]... [NAME|FILE]...", options, run };

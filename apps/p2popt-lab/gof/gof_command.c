@@ -1,0 +1,251 @@
+/* p2popt-lab gof: whether what all nodes' data have in a column follows a given distribution, by few bits a sample. */
+#include "common/json_output.h"
+#include "gof/gof_poll.h"
+#include "gof/gof_test.h"
+#include "lab_commands.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    OPTION_REFERENCE = 256,
+    OPTION_COLUMN,
+    OPTION_BITS,
+    OPTION_SHARED,
+    OPTION_EPS,
+    OPTION_LEVEL,
+    OPTION_ROUNDS,
+    OPTION_PVALUE,
+    OPTION_SWARM,
+    OPTION_NODES,
+    OPTION_TOPOLOGY,
+    OPTION_DATA,
+    OPTION_SHARD,
+    OPTION_SEED,
+    OPTION_TRANSPORT,
+    OPTION_RANK,
+    OPTION_CERTIFICATE,
+    OPTION_JSON
+};
+enum { EXIT_REJECT = 3, NODES_MAX = 1000000 };
+
+typedef struct {
+    const char *reference, *column, *description;
+    const char *given[4]; /* topology, data, shard, seed */
+    double level;
+    long long nodes;
+    int json;
+    swarm_part part;
+    p2p_swarm *swarm;
+    gof_users users;
+    gof_test test;
+} fit;
+
+/* ---- the answer */
+
+static const char *
+word_for(const fit *f, const gof_verdict *v)
+{
+    return v->p_value <= f->level ? "reject" : (double)v->users < v->needed ? "inconclusive" : "accept";
+}
+
+static void
+print_text(const fit *f, const gof_verdict *v)
+{
+    const gof_round *r = &f->test.round[0];
+
+    printf("%s: p-value %.4g, level %g, distance %g\n", word_for(f, v), v->p_value, f->level, f->test.eps);
+    printf("%zu users, %.0f needed; Z = %.4g, deviation %.4g\n", v->users, v->needed, v->z, v->deviation);
+    printf("%zu symbols as %zu, in %zu parts of %zu users or more; %u shared bits", f->users.p.count,
+           r->domain.images, r->statistic.parts, v->least, f->test.shared);
+    if (f->test.wished > f->test.shared)
+        printf(" of %u, since more would not help", f->test.wished);
+    putchar('\n');
+}
+
+static void
+print_json(const fit *f, const gof_verdict *v)
+{
+    const gof_round *r = &f->test.round[0];
+    json_t *object = json_pack("{s:s, s:o, s:o, s:o, s:I, s:o, s:I, s:I, s:I, s:I, s:I}", "verdict", word_for(f, v),
+                               "p_value", json_number(v->p_value), "z", json_number(v->z), "deviation",
+                               json_number(v->deviation), "users", (json_int_t)v->users, "users_needed",
+                               json_number(v->needed), "symbols", (json_int_t)f->users.p.count, "images",
+                               (json_int_t)r->domain.images, "parts", (json_int_t)r->statistic.parts, "least_users",
+                               (json_int_t)v->least, "shared_bits", (json_int_t)f->test.shared);
+
+    json_print(object, JSON_COMPACT);
+}
+
+/* ---- the whole */
+
+/* The description, with what the command line says instead. */
+static p2p_status
+make_swarm(fit *f)
+{
+    static const char *const keys[] = { "topology", "data", "shard", "seed" };
+    p2p_status st = f->description != NULL ? p2p_swarm_read(&f->swarm, f->description) : p2p_swarm_new(&f->swarm);
+
+    for (size_t i = 0; i < sizeof keys / sizeof *keys && st == P2P_OK; i++)
+        if (f->given[i] != NULL)
+            st = p2p_swarm_set(f->swarm, keys[i], f->given[i]);
+    if (st == P2P_OK && f->part.rank < 0) /* nodes of one process have no keys to sign with */
+        st = p2p_swarm_set(f->swarm, "digest-every", "0");
+    return st == P2P_OK ? swarm_part_fill(f->swarm, (size_t)f->nodes) : st;
+}
+
+static p2p_status
+hold_poll(fit *f, uint32_t *answers)
+{
+    char question[96];
+    const gof_poll poll = { .swarm = f->swarm,
+                            .question = question,
+                            .bits = f->test.bits,
+                            .users = f->users.count,
+                            .ask = gof_test_ask,
+                            .user = &f->test,
+                            .part = &f->part };
+
+    gof_test_describe(&f->test, question, sizeof question);
+    return gof_poll_hold(&poll, answers);
+}
+
+static p2p_status
+test(fit *f, gof_verdict *v)
+{
+    uint32_t *answers;
+    p2p_status st;
+
+    if ((st = make_swarm(f)) != P2P_OK ||
+        (st = gof_users_read(&f->users, f->reference, p2p_swarm_get(f->swarm, "data"), f->column,
+                             p2p_swarm_get(f->swarm, "shard"), p2p_swarm_size(f->swarm))) != P2P_OK)
+        return st;
+    f->test.users = &f->users;
+    f->test.seed = strtoull(p2p_swarm_get(f->swarm, "seed"), NULL, 10);
+    if ((st = gof_test_open(&f->test)) != P2P_OK)
+        return st;
+    if ((answers = malloc(f->users.count * sizeof *answers)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for %zu users", f->users.count);
+    if ((st = hold_poll(f, answers)) == P2P_OK)
+        st = gof_test_judge(&f->test, answers, v);
+    free(answers);
+    return st;
+}
+
+/* ---- arguments */
+
+static const command_option options[] = {
+    { "reference", OPTION_REFERENCE, "FILE",
+      "file with the probabilities of the symbols 0, 1, ..., one per line (required)" },
+    { "column", OPTION_COLUMN, "NAME|N", "column of the symbol [the last column]" },
+    { "bits", OPTION_BITS, "L", "bits of the answer of a user [4]" },
+    { "shared-bits", OPTION_SHARED, "S",
+      "random bits that choose a map to fewer symbols [the value that needs the fewest users]" },
+    { "eps", OPTION_EPS, "X", "smallest total variation distance to detect [0.2]" },
+    { "level", OPTION_LEVEL, "X", "p-value up to which the distribution is rejected [0.05]" },
+    { "rounds", OPTION_ROUNDS, "R", "number of tests, each with its own users and map [3; 1 without maps]" },
+    { "pvalue", OPTION_PVALUE, "WORD", "simulated, or normal: quicker, and rejects a little too often [simulated]" },
+    { "swarm", OPTION_SWARM, "FILE", "a swarm description for the following keys" },
+    { "nodes", OPTION_NODES, "N", "number of nodes [from the topology]" },
+    { "topology", OPTION_TOPOLOGY, "SPEC", "communication graph [ring]" },
+    { "data", OPTION_DATA, "FILE", "text table with one user per line" },
+    { "shard", OPTION_SHARD, "SPEC", "distribution of the rows among the nodes [contiguous]" },
+    { "seed", OPTION_SEED, "N", "seed of all random numbers [1]" },
+    { "transport", OPTION_TRANSPORT, "SPEC", "transport within this process: sim or inproc [sim]" },
+    { "rank", OPTION_RANK, "I", "run only node I, and connect to the other nodes" },
+    { "certificate", OPTION_CERTIFICATE, "FILE", "key pair of the node that --rank selects" },
+    { "json", OPTION_JSON, NULL, "print one JSON object" },
+    { NULL, 0, NULL, NULL }
+};
+
+static int
+is_normal(const char *word)
+{
+    if (strcmp(word, "normal") != 0 && strcmp(word, "simulated") != 0)
+        exit(command_unknown_word(&gof_command, "--pvalue ", word, "simulated or normal"));
+    return word[0] == 'n';
+}
+
+static void
+take(fit *f, int opt)
+{
+    const command *self = &gof_command;
+
+    switch (opt) {
+    case OPTION_REFERENCE:
+        f->reference = optarg;
+        break;
+    case OPTION_COLUMN:
+        f->column = optarg;
+        break;
+    case OPTION_BITS:
+        f->test.bits = (unsigned)command_integer(self, "bits", optarg, 1, GOF_BITS_MAX);
+        break;
+    case OPTION_SHARED:
+        f->test.wished = (unsigned)command_integer(self, "shared-bits", optarg, 0, GOF_SHARED_MAX);
+        break;
+    case OPTION_EPS:
+        f->test.eps = command_number(self, "eps", optarg, 1e-9, 1);
+        break;
+    case OPTION_LEVEL:
+        f->level = command_number(self, "level", optarg, 1e-9, 0.5);
+        break;
+    case OPTION_ROUNDS:
+        f->test.rounds = (unsigned)command_integer(self, "rounds", optarg, 1, GOF_ROUNDS_MAX);
+        break;
+    case OPTION_PVALUE:
+        f->test.normal = is_normal(optarg);
+        break;
+    case OPTION_SWARM:
+        f->description = optarg;
+        break;
+    case OPTION_NODES:
+        f->nodes = command_integer(self, "nodes", optarg, 1, NODES_MAX);
+        break;
+    case OPTION_TRANSPORT:
+        f->part.transport = optarg;
+        break;
+    case OPTION_RANK:
+        f->part.rank = command_integer(self, "rank", optarg, 0, NODES_MAX);
+        break;
+    case OPTION_CERTIFICATE:
+        f->part.certificate = optarg;
+        break;
+    case OPTION_JSON:
+        f->json = 1;
+        break;
+    default:
+        f->given[opt - OPTION_TOPOLOGY] = optarg;
+    }
+}
+
+static int
+run(int argc, char **argv)
+{
+    static fit f = { .level = 0.05,
+                     .part = { .usual = "sim", .rank = -1 },
+                     .test = { .bits = 4, .wished = GOF_AUTO, .rounds = GOF_AUTO, .eps = 0.2 } };
+    gof_verdict v;
+    int opt;
+    p2p_status st;
+
+    while ((opt = command_next_option(&gof_command, argc, argv)) != -1)
+        take(&f, opt);
+    command_no_operands(&gof_command, argc, argv);
+    if (f.reference == NULL)
+        return command_usage_error(&gof_command, "--reference is missing");
+    if ((st = swarm_part_check(&f.part, f.description)) == P2P_OK && (st = test(&f, &v)) == P2P_OK)
+        (f.json ? print_json : print_text)(&f, &v);
+    gof_test_clear(&f.test);
+    gof_users_clear(&f.users);
+    p2p_swarm_destroy(&f.swarm);
+    if (st != P2P_OK)
+        return command_failure(&gof_command, st);
+    if (command_flush(&gof_command) != EXIT_OK)
+        return EXIT_RUN;
+    return v.p_value <= f.level ? EXIT_REJECT : EXIT_OK;
+}
+
+const command gof_command = { "gof", "Test whether all nodes' data follow a distribution",
+                              "--reference FILE [OPTION]...", options, run };

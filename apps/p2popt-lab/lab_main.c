@@ -1,0 +1,26 @@
+/* p2popt-lab: the commands for research. */
+#include "common/program.h"
+#include "lab_commands.h"
+
+static const command *const commands[] = { &claim_command, &gof_command, &plan_command, NULL };
+
+static const char *const tool_commands[] = {
+#define P2P_COMMAND(name) #name,
+#include "commands.def"
+#undef P2P_COMMAND
+    NULL
+};
+
+static const program lab = {
+    .name = "p2popt-lab",
+    .summary = "Experiments with compressed communication.",
+    .commands = commands,
+    .other = "p2popt",
+    .other_commands = tool_commands,
+};
+
+int
+main(int argc, char **argv)
+{
+    return program_main(&lab, argc, argv);
+}

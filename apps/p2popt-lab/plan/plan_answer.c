@@ -1,0 +1,132 @@
+#include "plan/plan_answer.h"
+
+#include "common/json_number.h"
+
+#include <stdio.h>
+
+static double
+sent(const plan_answer *self, const plan_row *r)
+{
+    step_compressor joined = { .pattern = r->plan.groups->compressor->pattern }; /* all groups as one message */
+    double bytes = 0;
+
+    for (const step_group *g = r->plan.groups; g < r->plan.groups + r->plan.count; g++) {
+        bytes += step_sent(g->compressor, g->entries, self->net);
+        joined.bytes.fixed += g->compressor->bytes.fixed + g->compressor->bytes.each * g->entries;
+    }
+    return self->profile->job.together ? step_sent(&joined, 0, self->net) : bytes;
+}
+
+static const char *
+busiest(const step_load *l)
+{
+    return l->network >= l->compute && l->network >= l->code ? "network" : l->compute >= l->code ? "compute" : "code";
+}
+
+static const plan_row *
+best_of(const plan_answer *self)
+{
+    const plan_row *best = self->rows;
+
+    for (const plan_row *r = self->rows; r < self->rows + self->count; r++)
+        if (r->plan.seconds < best->plan.seconds)
+            best = r;
+    return best;
+}
+
+/* ---- for people */
+
+static void
+print_row(const plan_answer *self, const plan_row *r)
+{
+    printf("%-28s %-8s %5zu %11.4g %8.2f %6.1f%% %11.4g  %s\n", r->compressor, r->how, r->plan.count,
+           1e3 * r->plan.seconds, self->rows->plan.seconds / r->plan.seconds,
+           100 * step_alone(&self->profile->job) / r->plan.seconds, 1e-3 * sent(self, r), busiest(&r->plan.load));
+}
+
+static void
+print_layers(const plan_profile *profile, const plan_row *r)
+{
+    printf("\n%-28s %12s  %s\n", "layer of the best mixture", "entries", "compressor");
+    for (size_t i = 0; i < r->plan.count; i++)
+        printf("%-28s %12.0f  %s%s\n", profile->names[i], profile->job.layers[i].entries,
+               r->plan.groups[i].compressor->name, r->plan.groups[i].second_thread ? ", second thread" : "");
+}
+
+/* A round of the run that the model was taken from. */
+static void
+print_measured(const plan_profile *run)
+{
+    double seconds = run->encode + run->decode + run->exchange;
+
+    for (size_t i = 0; i < run->job.count; i++)
+        seconds += run->job.layers[i].gap;
+    if (run->exchange > 0)
+        printf("measured without a compressor: %.4g ms per round, including %.4g ms to exchange vectors\n",
+               1e3 * seconds, 1e3 * run->exchange);
+}
+
+static void
+print_verdict(const plan_answer *self)
+{
+    const plan_row *best = best_of(self);
+
+    if (best == self->rows)
+        printf("\nquickest per round: no compression\n");
+    else
+        printf("\nquickest per round: %s, %.2f times as fast as without compression. It may need more rounds\n",
+               best->compressor, self->rows->plan.seconds / best->plan.seconds);
+    if (isinf(self->needed))
+        printf("no compression ratio reaches %g %% of the speed without a network\n", 100 * self->target);
+    else
+        printf("if compression takes no time, a ratio of %.3g reaches %g %% of the speed without a network\n",
+               self->needed, 100 * self->target);
+}
+
+void
+plan_answer_print(const plan_answer *self)
+{
+    printf("%zu nodes, %s per link, latency %g ms, a node alone %.4g ms\n", self->net->nodes, self->speed,
+           1e3 * self->net->latency, 1e3 * step_alone(&self->profile->job));
+    print_measured(self->profile);
+    printf("%-28s %-8s %5s %11s %8s %7s %11s  %s\n", "compressor", "by", "parts", "ms a round", "speed-up", "scaling",
+           "kB sent", "busiest");
+    for (const plan_row *r = self->rows; r < self->rows + self->count; r++)
+        print_row(self, r);
+    if (self->mixture != NULL)
+        print_layers(self->profile, self->mixture);
+    print_verdict(self);
+}
+
+/* ---- JSON */
+
+static json_t *
+row_object(const plan_answer *self, const plan_row *r)
+{
+    json_t *parts = json_array(),
+           *object = json_pack("{s:s, s:s, s:o, s:o, s:o, s:s, s:o}", "compressor", r->compressor, "by", r->how,
+                               "seconds", json_number(r->plan.seconds), "scaling",
+                               json_number(step_alone(&self->profile->job) / r->plan.seconds), "bytes_sent",
+                               json_number(sent(self, r)), "busiest", busiest(&r->plan.load), "parts", parts);
+
+    for (size_t i = 0; i < r->plan.count; i++) {
+        const step_group *g = &r->plan.groups[i];
+
+        json_array_append_new(parts, json_pack("{s:s, s:I, s:o, s:s, s:b}", "first", self->profile->names[g->first],
+                                               "layers", (json_int_t)g->count, "entries", json_number(g->entries),
+                                               "compressor", g->compressor->name, "second_thread", g->second_thread));
+    }
+    return object;
+}
+
+json_t *
+plan_answer_json(const plan_answer *self)
+{
+    json_t *plans = json_array();
+
+    for (const plan_row *r = self->rows; r < self->rows + self->count; r++)
+        json_array_append_new(plans, row_object(self, r));
+    return json_pack("{s:s, s:o, s:o, s:s, s:o, s:o}", "bandwidth", self->speed, "bytes_per_second",
+                     json_number(self->net->bandwidth), "ratio_needed", json_number(self->needed), "quickest",
+                     best_of(self)->compressor, "search_seconds", json_number(self->search_seconds), "plans", plans);
+}

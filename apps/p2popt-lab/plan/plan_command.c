@@ -1,0 +1,414 @@
+/* p2popt-lab plan: predicts the time of a round from the layers of a training program, for several bandwidths. */
+#include "common/json_output.h"
+#include "common/plan_quantity.h"
+#include "common/progress.h"
+#include "lab_commands.h"
+#include "plan/plan_answer.h"
+#include "plan/plan_costs.h"
+#include "plan/plan_device.h"
+#include "plan/plan_profile.h"
+#include "plan/plan_search.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    OPTION_PATTERN = 256,
+    OPTION_DEGREE,
+    OPTION_TARGET,
+    OPTION_THREAD,
+    OPTION_FUSE,
+    OPTION_COSTS,
+    OPTION_LATENCY,
+    OPTION_DTYPE,
+    OPTION_JSON
+};
+/* Bytes of the full header of a message between nodes. */
+enum { NODE_HEADER = 64 };
+enum { COMPRESSORS_MOST = 33, BANDWIDTHS_MOST = 32, ROWS_MOST = 2 * COMPRESSORS_MOST + 1 };
+
+static const command_option options[] = {
+    { "nodes", 'n', "N", "number of nodes [8, or the number in the model]" },
+    { "bandwidth", 'b', "LIST", "rates of the line of a node, such as 100mbit,12MB [1gbit]" },
+    { "latency", OPTION_LATENCY, "TIME", "one-way latency, such as 50us or 10ms [1ms]" },
+    { "dtype", OPTION_DTYPE, "f32|f64", "element type [f32, or the recorded type]" },
+    { "json", OPTION_JSON, NULL, "print one JSON object" },
+    { "model", 'm', "FILE", "layers of a training program, or the result of p2popt run --profile" },
+    { "pattern", OPTION_PATTERN, "NAME", "gossip, all-reduce or hub [gossip]" },
+    { "degree", OPTION_DEGREE, "N", "neighbours of a node in gossip [2, or the recorded number]" },
+    { "target", OPTION_TARGET, "SHARE", "wanted fraction of the speed without a network [90%]" },
+    { "fuse", OPTION_FUSE, "SIZE", "size of the buckets of the program, such as 25MB" },
+    { "second-thread", OPTION_THREAD, NULL, "a second thread may encode layers" },
+    { "costs", OPTION_COSTS, "FILE", "times of compressors on an accelerator [measured here]" },
+    { NULL, 0, NULL, NULL },
+};
+
+static int run(int argc, char **argv);
+
+const command plan_command = {
+    .name = "plan",
+    .summary = "Predict the time of a round of a training program",
+    .usage = "--model FILE [OPTION]... [COMPRESSOR]...",
+    .options = options,
+    .run = run,
+};
+
+/* One bandwidth as it was written. */
+typedef struct {
+    char text[32];
+    double bytes;
+} link_speed;
+
+typedef struct {
+    const char *model, *costs;
+    step_pattern pattern;
+    step_network net;
+    link_speed speed[BANDWIDTHS_MOST];
+    size_t speeds;
+    double target, fuse; /* fuse: bytes of a bucket; 0: none */
+    int type;            /* p2p_dtype; -1: not said */
+    int second_thread, json;
+    plan_profile profile;
+    plan_device device;
+    costs_bench bench;
+    step_compressor compressor[COMPRESSORS_MOST]; /* the first does not compress */
+    size_t compressors;
+} planning;
+
+/* ---- arguments */
+
+static void
+take_speeds(planning *p, const char *list)
+{
+    const char *text = list, *end;
+
+    for (p->speeds = 0; p->speeds < BANDWIDTHS_MOST; text = end + 1) {
+        link_speed *s = &p->speed[p->speeds++];
+
+        s->bytes = quantity_bandwidth(text, &end);
+        if (end == text || (*end != ',' && *end != '\0'))
+            break;
+        snprintf(s->text, sizeof s->text, "%.*s", (int)(end - text), text);
+        if (*end == '\0')
+            return;
+    }
+    exit(command_usage_error(
+        &plan_command, "--bandwidth %s: expected rates such as 100mbit or 12MB, at most %d, separated by commas",
+        list, BANDWIDTHS_MOST));
+}
+
+static double
+latency(const char *text)
+{
+    const char *end;
+    const double seconds = quantity_seconds(text, &end);
+
+    if (end == text || *end != '\0')
+        exit(command_usage_error(&plan_command, "--latency %s: expected a time such as 50us or 10ms", text));
+    return seconds;
+}
+
+static double
+share(const char *text)
+{
+    char *end;
+    const double value = strtod(text, &end) / (*end == '%' ? 100 : 1);
+
+    if (end == text || end[*end == '%'] != '\0' || !(value > 0 && value < 1))
+        exit(command_usage_error(&plan_command, "--target %s: expected a fraction above 0 and below 100%%", text));
+    return value;
+}
+
+static step_pattern
+pattern(const char *name)
+{
+    if (strcmp(name, "gossip") == 0)
+        return STEP_GOSSIP;
+    if (strcmp(name, "all-reduce") == 0)
+        return STEP_ALL_REDUCE;
+    if (strcmp(name, "hub") != 0)
+        exit(command_unknown_word(&plan_command, "--pattern ", name, "gossip, all-reduce or hub"));
+    return STEP_HUB;
+}
+
+static double
+bucket(const char *text)
+{
+    const char *end;
+    const double bytes = quantity_bandwidth(text, &end);
+
+    if (end == text || *end != '\0' || strstr(text, "bit") != NULL)
+        exit(command_usage_error(&plan_command, "--fuse %s: expected a size such as 25MB", text));
+    return bytes;
+}
+
+static void
+take(planning *p, int opt)
+{
+    switch (opt) {
+    case 'm':
+        p->model = optarg;
+        break;
+    case 'n':
+        p->net.nodes = (size_t)command_integer(&plan_command, "nodes", optarg, 1, 1000000);
+        break;
+    case OPTION_PATTERN:
+        p->pattern = pattern(optarg);
+        break;
+    case OPTION_DEGREE:
+        p->net.degree = (size_t)command_integer(&plan_command, "degree", optarg, 1, 1000000);
+        break;
+    case 'b':
+        take_speeds(p, optarg);
+        break;
+    case OPTION_LATENCY:
+        p->net.latency = latency(optarg);
+        break;
+    case OPTION_DTYPE:
+        p->type = command_dtype(&plan_command, optarg);
+        break;
+    case OPTION_TARGET:
+        p->target = share(optarg);
+        break;
+    case OPTION_FUSE:
+        p->fuse = bucket(optarg);
+        break;
+    case OPTION_COSTS:
+        p->costs = optarg;
+        break;
+    case OPTION_THREAD:
+        p->second_thread = 1;
+        break;
+    case OPTION_JSON:
+        p->json = 1;
+        break;
+    }
+}
+
+/* What was given; else what the run had that the model was taken from; else the usual. */
+static p2p_status
+settle(planning *p)
+{
+    const plan_profile *run = &p->profile;
+
+    if (p->net.nodes == 0)
+        p->net.nodes = run->nodes > 0 ? (size_t)run->nodes : 8;
+    if (p->net.degree == 0)
+        p->net.degree = run->degree > 0 ? (size_t)run->degree : 2;
+    if (p->type < 0)
+        p->type = run->entry == 8 ? P2P_F64 : P2P_F32;
+    p->net.entry = p2p_dtype_size((p2p_dtype)p->type);
+    p->net.header = run->job.together ? NODE_HEADER : 0;
+    if (p->net.degree >= p->net.nodes && p->net.nodes > 1)
+        return p2p_fail(P2P_EINVAL, "--degree %zu: expected fewer than the %zu nodes", p->net.degree, p->net.nodes);
+    if ((p->second_thread || p->fuse > 0) && run->job.together)
+        return p2p_fail(P2P_EINVAL,
+                        "--%s: nodes of p2popt send all layers as one message: expected the --model of a "
+                        "program that does not",
+                        p->fuse > 0 ? "fuse" : "second-thread");
+    return P2P_OK;
+}
+
+/* ---- what is measured here */
+
+/* Messages that do not add travel round the ring as they are. */
+static step_pattern
+pattern_of(const planning *p, unsigned traits)
+{
+    return p->pattern == STEP_ALL_REDUCE && !(traits & P2P_REDUCIBLE) ? STEP_ALL_GATHER : p->pattern;
+}
+
+static double
+entries_of(const step_job *job)
+{
+    double sum = 0;
+
+    for (size_t i = 0; i < job->count; i++)
+        sum += job->layers[i].entries;
+    return sum;
+}
+
+static p2p_status
+open_costs(planning *p)
+{
+    const step_job *job = &p->profile.job;
+    const int parts = job->count > 1 || !job->together;
+    const p2p_shape shape = { (size_t)fmin(entries_of(job), parts ? 1e6 : INFINITY), (p2p_dtype)p->type,
+                              p->net.nodes };
+    const p2p_status st = p->costs != NULL ? device_read(&p->device, p->costs, p->net.entry) : P2P_OK;
+
+    return st == P2P_OK ? costs_open(&p->bench, &shape, parts, p->costs == NULL) : st;
+}
+
+static p2p_status
+add_compressor(planning *p, const char *spec)
+{
+    const step_job *job = &p->profile.job;
+    step_compressor *c = &p->compressor[p->compressors];
+    unsigned traits;
+    size_t worst;
+    p2p_status st;
+
+    if (p->compressors == COMPRESSORS_MOST)
+        return p2p_fail(P2P_EINVAL, "%s: expected at most %d compressors", spec, COMPRESSORS_MOST - 1);
+    if ((st = costs_measure(c, &traits, &p->bench, spec, &worst)) != P2P_OK ||
+        (p->costs != NULL && (st = device_times(&p->device, c)) != P2P_OK))
+        return st;
+    c->pattern = pattern_of(p, traits);
+    if (job->together && c->pattern == STEP_ALL_GATHER)
+        return p2p_fail(P2P_EINVAL,
+                        "%s: the all-reduce of a swarm cannot add its messages: expected a compressor such as "
+                        "powersgd, maxnorm, clt or randk:shared=1",
+                        spec);
+    p->compressors++;
+    if (worst > 0)
+        fprintf(stderr,
+                "p2popt-lab plan: %s: its time is not linear in the size: the largest deviation is at %zu entries\n",
+                spec, worst);
+    return P2P_OK;
+}
+
+/* What the nodes of a run did to their vectors, and do under any compressor. */
+static void
+add_vector_work(plan_profile *run, const step_compressor *plain, const step_network *net)
+{
+    run->job.update += fmax(0, run->encode + run->decode - step_coding(plain, entries_of(&run->job), net));
+}
+
+static p2p_status
+measure(planning *p, char *const *specs)
+{
+    static char *const usual[] = { "sign",       "qinf:bits=2", "qinf:bits=4", "topk:k=1%",
+                                   "topk:k=10%", "fp:type=f16", NULL };
+    static char *const adding[] = { "powersgd", "maxnorm", "clt:k=1%", "randk:k=1%,shared=1", NULL };
+    p2p_status st = profile_read(&p->profile, p->model);
+
+    if (st == P2P_OK)
+        st = settle(p);
+    if (st == P2P_OK && (st = open_costs(p)) == P2P_OK && (st = add_compressor(p, "identity")) == P2P_OK)
+        add_vector_work(&p->profile, p->compressor, &p->net);
+    if (*specs == NULL && p->costs != NULL)
+        specs = p->device.specs;
+    else if (*specs == NULL)
+        specs = p->profile.job.together && p->pattern == STEP_ALL_REDUCE ? adding : usual;
+    for (; st == P2P_OK && *specs != NULL; specs++)
+        if (strcmp(*specs, p->compressor->name) != 0)
+            st = add_compressor(p, *specs);
+    return st;
+}
+
+/* ---- plans */
+
+/* Whether layers can have compressors of their own: an all-reduce of p2popt's nodes has one for all. */
+static int
+mixes(const planning *p)
+{
+    return !p->profile.job.together || (p->profile.job.count > 1 && p->pattern != STEP_ALL_REDUCE);
+}
+
+/* All that is worth a row: what travels together in one part; other models as they are and in groups; the best mixture. */
+static size_t
+make_plans(const planning *p, plan_row *rows, step_group *groups)
+{
+    const step_job *job = &p->profile.job;
+    size_t n = 0;
+
+    for (size_t i = 0; i < p->compressors; i++) {
+        const step_compressor *c = &p->compressor[i];
+
+        if (!job->together) {
+            rows[n] =
+                (plan_row){ c->name, p->fuse > 0 ? "buckets" : "layers", { .groups = groups + n * job->count } };
+            plan_by_buckets(&rows[n++].plan, job, c, p->fuse / (double)p->net.entry, &p->net);
+        }
+        rows[n] = (plan_row){ c->name, "groups", { .groups = groups + n * job->count } };
+        plan_by_groups(&rows[n++].plan, job, c, &p->net);
+    }
+    if (mixes(p)) {
+        rows[n] = (plan_row){ "best mixture", "layers", { .groups = groups + n * job->count } };
+        plan_by_choice(&rows[n].plan, job, p->compressor, p->compressors, p->second_thread, &p->net);
+        n++;
+    }
+    return n;
+}
+
+/* ---- answers */
+
+static p2p_status
+answer(planning *p)
+{
+    static plan_row rows[ROWS_MOST];
+    step_group *groups = calloc(ROWS_MOST * p->profile.job.count, sizeof *groups);
+    json_t *speeds = json_array();
+
+    if (groups == NULL) {
+        json_decref(speeds);
+        return p2p_fail(P2P_ENOMEM, "no memory for plans of %zu layers", p->profile.job.count);
+    }
+    if (p->net.nodes == 1 && !p->json)
+        printf("a node alone sends nothing: %.4g ms per round\n", 1e3 * step_alone(&p->profile.job));
+    for (size_t i = 0; i < p->speeds && p->net.nodes > 1; i++) {
+        plan_answer a = { .profile = &p->profile, .net = &p->net, .speed = p->speed[i].text, .target = p->target };
+        const double begun = command_cpu_clock();
+
+        p->net.bandwidth = p->speed[i].bytes;
+        a.rows = rows;
+        a.count = make_plans(p, rows, groups);
+        a.search_seconds = command_cpu_clock() - begun;
+        a.mixture = mixes(p) ? &rows[a.count - 1] : NULL;
+        a.needed = plan_ratio_needed(&rows[0].plan, &p->profile.job, p->compressor, p->target, &p->net);
+        if (p->json)
+            json_array_append_new(speeds, plan_answer_json(&a));
+        else {
+            if (i > 0)
+                putchar('\n');
+            plan_answer_print(&a);
+        }
+    }
+    if (p->json) {
+        json_t *object =
+            json_pack("{s:I, s:b, s:o, s:o, s:o, s:O}", "nodes", (json_int_t)p->net.nodes, "together",
+                      p->profile.job.together, "latency", json_number(p->net.latency), "seconds_alone",
+                      json_number(step_alone(&p->profile.job)), "target", json_number(p->target), "links", speeds);
+
+        json_print(object, JSON_INDENT(2));
+    }
+    json_decref(speeds);
+    free(groups);
+    return P2P_OK;
+}
+
+static int
+plan_model(planning *p, char *const *compressors)
+{
+    p2p_status st;
+
+    progress_begin("plan");
+    st = measure(p, compressors);
+    progress_end();
+    if (st == P2P_OK)
+        st = answer(p);
+    costs_close(&p->bench);
+    device_clear(&p->device);
+    profile_clear(&p->profile);
+    return st == P2P_OK ? EXIT_OK : command_failure(&plan_command, st);
+}
+
+static int
+run(int argc, char **argv)
+{
+    static planning p = {
+        .pattern = STEP_GOSSIP, .net = { .latency = 1e-3, .additions = 2e9 }, .target = 0.9, .type = -1
+    };
+    int opt, code;
+
+    take_speeds(&p, "1gbit");
+    while ((opt = command_next_option(&plan_command, argc, argv)) != -1)
+        take(&p, opt);
+    if (p.model == NULL)
+        return command_usage_error(&plan_command, "--model is missing");
+    code = plan_model(&p, argv + optind);
+    return command_flush(&plan_command) == EXIT_OK ? code : EXIT_RUN;
+}

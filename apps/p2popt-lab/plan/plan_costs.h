@@ -1,0 +1,36 @@
+/* What a compressor costs on this machine, as the step model wants it. */
+#ifndef PLAN_COSTS_H
+#define PLAN_COSTS_H
+
+#include "plan/step_model.h"
+
+#include <p2popt.h>
+
+/** A vector of normal numbers, on which all compressors are measured. */
+typedef struct {
+    p2p_vec x;
+    void *decoded;
+    size_t nodes;
+    int parts, timed;
+} costs_bench;
+
+/**
+ * Draw the vector. Call costs_close afterwards, also after P2P_ENOMEM.
+ *
+ * @param parts 1: costs are least-squares lines through six sizes up to that of the shape. 0: they are for this size.
+ * @param timed 0: only bytes are counted, and all times are 0.
+ */
+p2p_status costs_open(costs_bench *out, const p2p_shape *shape, int parts, int timed);
+void costs_close(costs_bench *self);
+
+/**
+ * Time encoding and decoding, and count bytes.
+ *
+ * @param out    gets the name, which is borrowed from spec, and the costs. The pattern is not set.
+ * @param traits gets the traits of the compressor.
+ * @param worst  gets the size whose time is farthest from the line if R^2 < 0.98, and otherwise 0.
+ */
+p2p_status costs_measure(step_compressor *out, unsigned *traits, const costs_bench *bench, const char *spec,
+                         size_t *worst);
+
+#endif

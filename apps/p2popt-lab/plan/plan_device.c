@@ -1,0 +1,93 @@
+#include "plan/plan_device.h"
+
+#include "common/plan_quantity.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define BLANKS " \t\r\n"
+
+/* Returns count for an unknown spec. */
+static size_t
+find(const plan_device *self, const char *spec)
+{
+    size_t i = 0;
+
+    while (i < self->count && strcmp(self->specs[i], spec) != 0)
+        i++;
+    return i;
+}
+
+/* Returns 1 if the next two words are a time and a rate in bytes. */
+static int
+read_cost(step_cost *out, char **rest, size_t entry)
+{
+    const char *time = strtok_r(NULL, BLANKS, rest), *rate = strtok_r(NULL, BLANKS, rest), *time_end, *rate_end;
+
+    if (rate == NULL || strstr(rate, "bit") != NULL)
+        return 0;
+    *out = (step_cost){ quantity_seconds(time, &time_end), (double)entry / quantity_bandwidth(rate, &rate_end) };
+    return *time_end == '\0' && *rate_end == '\0';
+}
+
+static p2p_status
+read_line(plan_device *self, char *line, size_t number, size_t entry)
+{
+    char *rest;
+    const char *spec = strtok_r(line, BLANKS, &rest);
+    const size_t i = self->count;
+
+    if (spec == NULL || *spec == '#')
+        return P2P_OK;
+    if (i == DEVICE_COMPRESSORS_MOST || find(self, spec) < i)
+        return p2p_fail(P2P_EPARSE, "%s:%zu: %.60s: expected at most %d compressors, each of them once", self->path,
+                        number, spec, DEVICE_COMPRESSORS_MOST);
+    if (!read_cost(&self->encode[i], &rest, entry) || !read_cost(&self->decode[i], &rest, entry) ||
+        strtok_r(NULL, BLANKS, &rest) != NULL)
+        return p2p_fail(P2P_EPARSE, "%s:%zu: %.60s: expected two times and rates, such as 100us 12GB 30us 12GB",
+                        self->path, number, spec);
+    return (self->specs[self->count++] = strdup(spec)) != NULL ? P2P_OK
+                                                               : p2p_fail(P2P_ENOMEM, "no memory for a spec");
+}
+
+p2p_status
+device_read(plan_device *out, const char *path, size_t entry)
+{
+    FILE *file = fopen(path, "re");
+    char *line = NULL;
+    size_t capacity = 0, number = 0;
+    p2p_status st = P2P_OK;
+
+    *out = (plan_device){ .path = path };
+    if (file == NULL)
+        return p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
+    while (st == P2P_OK && getline(&line, &capacity, file) >= 0)
+        st = read_line(out, line, ++number, entry);
+    if (st == P2P_OK && ferror(file))
+        st = p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
+    free(line);
+    fclose(file);
+    return st == P2P_OK && out->count == 0 ? p2p_fail(P2P_EPARSE, "%s: the file has no compressor", path) : st;
+}
+
+p2p_status
+device_times(const plan_device *self, step_compressor *c)
+{
+    const size_t i = find(self, c->name);
+
+    if (i < self->count) {
+        c->encode = self->encode[i];
+        c->decode = self->decode[i];
+    } else if (strcmp(c->name, "identity") != 0)
+        return p2p_fail(P2P_EINVAL, "%s has no line for %s", self->path, c->name);
+    return P2P_OK;
+}
+
+void
+device_clear(plan_device *self)
+{
+    while (self->count > 0)
+        free(self->specs[--self->count]);
+}

@@ -1,0 +1,108 @@
+#include "plan/plan_profile.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void
+profile_clear(plan_profile *self)
+{
+    free((void *)self->job.layers);
+    free(self->names);
+    memset(self, 0, sizeof *self);
+}
+
+static p2p_status
+add_layer(plan_profile *p, const char *name, double entries, double gap)
+{
+    const size_t count = p->job.count;
+    step_layer *layers = (step_layer *)p->job.layers;
+    char(*names)[PROFILE_NAME_MOST] = p->names;
+
+    if ((count & (count - 1)) == 0) { /* full: 0, 1, 2, 4, ... */
+        const size_t capacity = count > 0 ? 2 * count : 1;
+
+        if ((layers = realloc(layers, capacity * sizeof *layers)) != NULL)
+            p->job.layers = layers;
+        if ((names = realloc(names, capacity * sizeof *names)) != NULL)
+            p->names = names;
+        if (layers == NULL || names == NULL)
+            return p2p_fail(P2P_ENOMEM, "no memory for %zu layers", capacity);
+    }
+    layers[count] = (step_layer){ entries, gap };
+    snprintf(names[count], PROFILE_NAME_MOST, "%s", name);
+    p->job.count++;
+    return P2P_OK;
+}
+
+/* "# forward 0.06"; comments that begin with another word say nothing. */
+static int
+read_comment(plan_profile *p, const char *line)
+{
+    const struct {
+        const char *word;
+        double *value;
+        int whole;
+    } words[] = { { "forward", &p->job.forward, 0 }, { "update", &p->job.update, 0 }, { "together", &p->together, 1 },
+                  { "encode", &p->encode, 0 },       { "decode", &p->decode, 0 },     { "exchange", &p->exchange, 0 },
+                  { "nodes", &p->nodes, 1 },         { "degree", &p->degree, 1 },     { "entry", &p->entry, 1 } };
+    char word[16];
+    double value;
+
+    if (sscanf(line, "# %15s %lf", word, &value) != 2)
+        return 1;
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcmp(word, words[i].word) == 0) {
+            *words[i].value = value;
+            return value >= 0 && value <= 1e6 && (!words[i].whole || value == floor(value));
+        }
+    return 1;
+}
+
+static p2p_status
+read_line(plan_profile *p, const char *path, size_t number, char *line)
+{
+    char name[PROFILE_NAME_MOST], rest;
+    double entries, gap;
+
+    line[strcspn(line, "\r\n")] = '\0';
+    if (line[0] == '#')
+        return read_comment(p, line)
+                   ? P2P_OK
+                   : p2p_fail(P2P_EPARSE, "%s:%zu: \"%.60s\": expected seconds, or a count, from 0 to 1000000", path,
+                              number, line);
+    if (line[strspn(line, " \t")] == '\0')
+        return P2P_OK;
+    if (sscanf(line, "%31s %lf %lf %c", name, &entries, &gap, &rest) != 3 || !(entries >= 1 && entries < 1e15) ||
+        entries != floor(entries) || !(gap >= 0 && isfinite(gap)))
+        return p2p_fail(P2P_EPARSE, "%s:%zu: \"%.60s\": expected a name, a number of entries and seconds", path,
+                        number, line);
+    return add_layer(p, name, entries, gap);
+}
+
+p2p_status
+profile_read(plan_profile *out, const char *path)
+{
+    FILE *file = fopen(path, "r");
+    char *line = NULL;
+    size_t capacity = 0, number = 0;
+    p2p_status st = P2P_OK;
+
+    memset(out, 0, sizeof *out);
+    if (file == NULL)
+        return p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
+    while (st == P2P_OK && getline(&line, &capacity, file) >= 0)
+        st = read_line(out, path, ++number, line);
+    if (st == P2P_OK && ferror(file))
+        st = p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
+    if (st == P2P_OK && out->job.count == 0)
+        st = p2p_fail(P2P_EPARSE, "%s: no layer", path);
+    out->job.together = out->together > 0;
+    free(line);
+    fclose(file);
+    if (st != P2P_OK)
+        profile_clear(out);
+    return st;
+}

@@ -1,0 +1,27 @@
+# The code that p2popt and p2popt-lab share. Of the library, they see only the installed headers and src/base/os.
+tool_cppflags = -I$(top_srcdir)/include -I$(top_srcdir)/apps/p2popt $(os_cppflags)
+tool_cflags = $(P2P_CFLAGS) $(BLAS_CFLAGS) $(SODIUM_CFLAGS) $(JANSSON_CFLAGS) $(CZMQ_CFLAGS) $(ZMQ_CFLAGS) $(LAPACKE_CFLAGS)
+tool_ldadd = libtoolcommon.a libp2popt.la libos.la $(BLAS_LIBS) $(SODIUM_LIBS) $(JANSSON_LIBS) $(CZMQ_LIBS) $(ZMQ_LIBS) $(LAPACKE_LIBS)
+
+noinst_LIBRARIES = libtoolcommon.a
+libtoolcommon_a_SOURCES = \
+	%D%/certificate.c %D%/certificate.h \
+	%D%/command.c %D%/command.h \
+	%D%/data_file.c %D%/data_file.h \
+	%D%/job.c %D%/job.h \
+	%D%/json_number.h \
+	%D%/json_output.c %D%/json_output.h \
+	%D%/link_list.c %D%/link_list.h \
+	%D%/method_choice.c %D%/method_choice.h \
+	%D%/output_file.c %D%/output_file.h \
+	%D%/plan_quantity.c %D%/plan_quantity.h \
+	%D%/plot.c %D%/plot.h \
+	%D%/program.c %D%/program.h \
+	%D%/progress.c %D%/progress.h \
+	%D%/saving_arguments.c %D%/saving_arguments.h \
+	%D%/side_thread.c %D%/side_thread.h \
+	%D%/swarm_arguments.c %D%/swarm_arguments.h \
+	%D%/swarm_part.c %D%/swarm_part.h \
+	%D%/tuned_swarm.c %D%/tuned_swarm.h
+libtoolcommon_a_CPPFLAGS = $(tool_cppflags)
+libtoolcommon_a_CFLAGS = $(tool_cflags)

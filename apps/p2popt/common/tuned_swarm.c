@@ -1,0 +1,92 @@
+#include "common/tuned_swarm.h"
+
+#include "common/swarm_arguments.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { NODES_MAX = 100000 };
+
+static void
+note_difference(const char *path, const char *key, const char *tested, const char *given)
+{
+    if (strcmp(tested, given) != 0)
+        fprintf(stderr, "p2popt: notice: %s was tested with --%s %s, not %s\n", path, key, tested, given);
+}
+
+/* The rounds of the best trial are for its own goal, so they must not cut a run with a tolerance short. */
+static p2p_status
+take_key(const char *path, p2p_swarm *swarm, const json_t *keys, const char *key)
+{
+    const char *value = json_string_value(json_object_get(keys, key));
+    char error[512];
+
+    if (value == NULL)
+        return p2p_fail(P2P_EPARSE, "%s: key %s: expected a string", path, key);
+    if (swarm_arguments_given(key)) {
+        note_difference(path, key, value, p2p_swarm_get(swarm, key));
+        return P2P_OK;
+    }
+    if (strcmp(key, "rounds") == 0 && swarm_arguments_given("tolerance") && !json_object_get(keys, "tolerance"))
+        return P2P_OK;
+    if (p2p_swarm_set(swarm, key, value) == P2P_OK)
+        return P2P_OK;
+    snprintf(error, sizeof error, "%s", p2p_last_error());
+    return p2p_fail(P2P_EPARSE, "%s: %s", path, error);
+}
+
+static p2p_status
+take_result(const char *path, const json_t *result, p2p_swarm *swarm, size_t *nodes)
+{
+    const json_int_t tested = json_integer_value(json_object_get(result, "nodes"));
+    json_t *keys = json_object_get(result, "swarm");
+    p2p_status st = P2P_OK;
+
+    if (json_is_null(keys))
+        return p2p_fail(P2P_EINVAL, "%s: no trial has reached the goal: expected a result with a best trial", path);
+    if (json_object_get(keys, "method") == NULL || tested < 1 || tested > NODES_MAX)
+        return p2p_fail(P2P_EPARSE, "%s has no swarm: expected the JSON of p2popt tune", path);
+    if (*nodes == 0)
+        *nodes = (size_t)tested;
+    if (*nodes != (size_t)tested)
+        fprintf(stderr, "p2popt: notice: %s was tested with --nodes %zu, not %zu\n", path, (size_t)tested, *nodes);
+    for (void *at = json_object_iter(keys); at != NULL && st == P2P_OK; at = json_object_iter_next(keys, at))
+        st = take_key(path, swarm, keys, json_object_iter_key(at));
+    return st;
+}
+
+static p2p_status
+take_file(const char *path, p2p_swarm *swarm, size_t *nodes)
+{
+    json_error_t error;
+    json_t *result = json_load_file(path, 0, &error);
+    const json_t *links = json_object_get(result, "links");
+    p2p_status st;
+
+    if (result == NULL && error.line > 0)
+        st = p2p_fail(P2P_EPARSE, "%s:%d: %s", path, error.line, error.text);
+    else if (result == NULL)
+        st = p2p_fail(P2P_EIO, "%s", error.text);
+    else if (json_array_size(links) > 1)
+        st = p2p_fail(P2P_EINVAL, "%s: results for %zu links: expected one", path, json_array_size(links));
+    else
+        st = take_result(path, result, swarm, nodes);
+    json_decref(result);
+    return st;
+}
+
+void
+tuned_swarm_take(const command *self, const char *path, p2p_swarm *swarm, size_t *nodes, method_choice *choice)
+{
+    p2p_status st;
+
+    if (path == NULL)
+        return;
+    if (choice->method != NULL || choice->links_given || swarm_arguments_given("compressor"))
+        exit(command_usage_error(
+            self, "--tuned %s sets the method: give --method, --compressor and --links to p2popt tune", path));
+    if ((st = take_file(path, swarm, nodes)) != P2P_OK)
+        exit(command_failure(self, st));
+    choice->method = "tuned";
+}

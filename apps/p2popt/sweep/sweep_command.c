@@ -1,0 +1,465 @@
+/* p2popt sweep: the same run with every combination of the options that were given more than once, as a table. */
+#include "commands.h"
+#include "common/job.h"
+#include "common/output_file.h"
+#include "common/progress.h"
+#include "common/swarm_arguments.h"
+#include "sweep/sweep_ratio.h"
+#include "sweep/sweep_table.h"
+
+#include <jansson.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { OPTION_NODES = 256, OPTION_TRANSPORT, OPTION_OPTIMUM, OPTION_RATIO, OPTION_JOBS, OPTION_QUIET };
+enum { SETTINGS_MOST = 40, VALUES_MOST = 256, JOBS_MOST = 256, LINE_SIZE = 8192, WORD_SIZE = 1024 };
+
+static const command_option options[] = {
+    { "output", 'o', "FILE", "table with tabs; an existing table is completed" },
+    { "nodes", OPTION_NODES, "N", "number of nodes [from the topology]" },
+    { "transport", OPTION_TRANSPORT, "SPEC", "transport of the messages, as for p2popt run [sim]" },
+    { "optimum", OPTION_OPTIMUM, "auto|none|FILE", "source of the known optimum [auto]" },
+    { "ratio", OPTION_RATIO, "R", "minimum compression ratio, for compressors without options" },
+    { "jobs", OPTION_JOBS, "N", "runs at a time [1]" },
+    { "quiet", OPTION_QUIET, NULL, "print neither the rows nor the progress" },
+    { NULL, 0, NULL, NULL }
+};
+
+/* What a run's closing object is asked for. */
+static const char *const results[] = { "end",           "rounds",  "value", "gap", "accuracy", "consensus_distance",
+                                       "bits_per_node", "seconds", NULL };
+
+/* An option of p2popt run with the values it takes. */
+typedef struct {
+    const char *name;
+    const char *value[VALUES_MOST];
+    const char *why_not[VALUES_MOST]; /* a value that no run can have; NULL: it can */
+    size_t count;
+} setting;
+
+typedef struct {
+    const char *output;
+    setting settings[SETTINGS_MOST];
+    size_t count;
+    double ratio[VALUES_MOST];
+    size_t ratios, jobs;
+    size_t missing, added; /* rows that the table lacked at the start; rows since then */
+    int quiet;
+    char columns[LINE_SIZE]; /* their names */
+    int named;               /* they have been printed */
+    sweep_table table;
+    tool_job job[JOBS_MOST];
+    char key[JOBS_MOST][LINE_SIZE]; /* the first columns of the row that a job is for */
+} sweep;
+
+static command self;
+static volatile sig_atomic_t stop;
+
+static void
+on_signal(int number)
+{
+    (void)number;
+    stop = 1;
+}
+
+/* ---- arguments */
+
+static setting *
+find_setting(sweep *s, const char *name)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (strcmp(s->settings[i].name, name) == 0)
+            return &s->settings[i];
+    return NULL;
+}
+
+static void
+add_value(sweep *s, const char *name, const char *value)
+{
+    setting *at = find_setting(s, name);
+
+    if (at == NULL) {
+        at = &s->settings[s->count++];
+        at->name = name;
+    }
+    if (at->count == VALUES_MOST)
+        exit(command_usage_error(&self, "--%s: expected at most %d values", name, VALUES_MOST));
+    at->value[at->count++] = value;
+}
+
+static void
+take(sweep *s, p2p_swarm *checked, int opt)
+{
+    switch (opt) {
+    case 'o':
+        s->output = optarg;
+        break;
+    case OPTION_NODES:
+        command_integer(&self, "nodes", optarg, 1, 10000000);
+        add_value(s, "nodes", optarg);
+        break;
+    case OPTION_TRANSPORT:
+        add_value(s, "transport", optarg);
+        break;
+    case OPTION_OPTIMUM:
+        add_value(s, "optimum", optarg);
+        break;
+    case OPTION_RATIO:
+        if (s->ratios == VALUES_MOST)
+            exit(command_usage_error(&self, "--ratio: expected at most %d values", VALUES_MOST));
+        s->ratio[s->ratios++] = command_number(&self, "ratio", optarg, 1, 1e9);
+        break;
+    case OPTION_JOBS:
+        s->jobs = (size_t)command_integer(&self, "jobs", optarg, 1, JOBS_MOST);
+        break;
+    case OPTION_QUIET:
+        s->quiet = 1;
+        progress_quiet();
+        break;
+    default:
+        swarm_arguments_take(&self, checked, opt, optarg);
+        add_value(s, swarm_arguments_key(opt), optarg);
+    }
+}
+
+/* ---- ratios become options of compressors */
+
+/* The dimension of the problem, at its first values. */
+static p2p_status
+find_shape(sweep *s, p2p_shape *shape)
+{
+    const setting *problem = find_setting(s, "problem"), *data = find_setting(s, "data"),
+                  *nodes = find_setting(s, "nodes"), *type = find_setting(s, "dtype");
+    p2p_data *rows = NULL;
+    p2p_problem *p = NULL;
+    p2p_status st = data != NULL ? p2p_data_read(&rows, data->value[0], NULL) : P2P_OK;
+
+    shape->type = type != NULL && strcmp(type->value[0], "f32") == 0 ? P2P_F32 : P2P_F64;
+    shape->nodes = nodes != NULL ? strtoull(nodes->value[0], NULL, 10) : 1;
+    if (st == P2P_OK && (st = p2p_problem_new(&p, problem != NULL ? problem->value[0] : "quadratic", rows,
+                                              shape->type, 0, 1, 1)) == P2P_OK)
+        shape->dim = p2p_problem_dim(p);
+    p2p_problem_destroy(&p);
+    p2p_data_destroy(&rows);
+    return st;
+}
+
+static p2p_status
+add_ratio(setting *to, const char *name, double ratio, const p2p_shape *shape)
+{
+    char spec[RATIO_TEXT], why[RATIO_TEXT], asked[RATIO_TEXT];
+    p2p_status st = ratio_spec(name, ratio, shape, spec, why);
+
+    if (st != P2P_OK)
+        return st;
+    if (to->count == VALUES_MOST)
+        return p2p_fail(P2P_EINVAL, "--ratio: expected at most %d compressors in all", VALUES_MOST);
+    snprintf(asked, sizeof asked, "%.200s/%g", name, ratio);
+    to->value[to->count] = strdup(spec[0] != '\0' ? spec : asked);
+    to->why_not[to->count] = spec[0] != '\0' ? NULL : strdup(why);
+    if (to->value[to->count] == NULL || (spec[0] == '\0' && to->why_not[to->count] == NULL))
+        return p2p_fail(P2P_ENOMEM, "no memory for the settings");
+    to->count++;
+    return P2P_OK;
+}
+
+/* Compressors with options stay as they are, and so do those that have none for it. */
+static p2p_status
+expand_ratios(sweep *s)
+{
+    setting *compressors = find_setting(s, "compressor"), given;
+    p2p_shape shape;
+    p2p_status st;
+
+    if (s->ratios == 0)
+        return P2P_OK;
+    if (compressors == NULL)
+        return p2p_fail(P2P_EINVAL, "--ratio: expected --compressor NAME too");
+    if ((st = find_shape(s, &shape)) != P2P_OK)
+        return st;
+    given = *compressors;
+    compressors->count = 0;
+    for (size_t i = 0; i < given.count; i++) {
+        if (!ratio_can_change(given.value[i])) {
+            compressors->value[compressors->count++] = given.value[i];
+            continue;
+        }
+        for (size_t k = 0; k < s->ratios; k++)
+            if ((st = add_ratio(compressors, given.value[i], s->ratio[k], &shape)) != P2P_OK)
+                return st;
+    }
+    return P2P_OK;
+}
+
+/* ---- combinations */
+
+static size_t
+combinations(const sweep *s)
+{
+    size_t product = 1;
+
+    for (size_t i = 0; i < s->count; i++)
+        product *= s->settings[i].count;
+    return product;
+}
+
+/* Which value of a setting belongs to a combination; the last setting changes first. */
+static size_t
+value_of(const sweep *s, size_t which, size_t combination)
+{
+    for (size_t i = s->count - 1; i > which; i--)
+        combination /= s->settings[i].count;
+    return combination % s->settings[which].count;
+}
+
+static void
+append(char *line, size_t cap, const char *text, const char *behind)
+{
+    const size_t length = strlen(line);
+
+    snprintf(line + length, cap - length, "%s%s", text, behind);
+}
+
+/* The first columns of a row: the settings that vary. */
+static void
+describe(const sweep *s, size_t combination, char key[LINE_SIZE])
+{
+    key[0] = '\0';
+    for (size_t i = 0; i < s->count; i++)
+        if (s->settings[i].count > 1)
+            append(key, LINE_SIZE, s->settings[i].value[value_of(s, i, combination)], "\t");
+}
+
+static p2p_status
+open_table(sweep *s)
+{
+    char fixed[LINE_SIZE] = "#";
+
+    for (size_t i = 0; i < s->count; i++) {
+        const setting *at = &s->settings[i];
+
+        if (at->count == 1) {
+            append(fixed, sizeof fixed, " ", at->name);
+            append(fixed, sizeof fixed, "=", at->value[0]);
+        } else
+            append(s->columns, sizeof s->columns, at->name, "\t");
+    }
+    for (const char *const *r = results; *r != NULL; r++)
+        append(s->columns, sizeof s->columns, *r, "\t");
+    append(s->columns, sizeof s->columns, "ratio\tnote", "");
+    return table_open(&s->table, s->output, fixed, s->columns);
+}
+
+/* ---- rows */
+
+static void
+show_progress(const sweep *s)
+{
+    if (s->added < s->missing)
+        progress_update((double)s->added / (double)s->missing, "%zu of %zu runs", s->added, s->missing);
+}
+
+static p2p_status
+add_row(sweep *s, const char *row)
+{
+    const p2p_status st = table_add(&s->table, row);
+
+    if (st == P2P_OK && !s->quiet) {
+        progress_clear();
+        if (!s->named)
+            puts(s->columns);
+        s->named = 1;
+        puts(row);
+        fflush(stdout);
+    }
+    s->added++;
+    show_progress(s);
+    return st;
+}
+
+static void
+append_result(char *row, const json_t *value)
+{
+    char text[64] = "n/a";
+
+    if (json_is_number(value))
+        snprintf(text, sizeof text, "%.10g", json_number_value(value));
+    append(row, LINE_SIZE, json_is_string(value) ? json_string_value(value) : text, "\t");
+}
+
+/* How many times as short as vectors the messages were. */
+static void
+append_ratio(char *row, const json_t *object)
+{
+    const double bits = json_number_value(json_object_get(object, "bits_per_node"));
+    json_t *ratio = json_real(bits > 0 ? json_number_value(json_object_get(object, "bits_uncompressed")) / bits : 1);
+
+    append_result(row, object != NULL ? ratio : NULL);
+    json_decref(ratio);
+}
+
+/* The first line of what a run said on standard error. */
+static void
+append_note(char *row, FILE *err)
+{
+    char line[WORD_SIZE] = "";
+
+    rewind(err);
+    if (fgets(line, sizeof line, err) == NULL)
+        line[0] = '\0';
+    for (char *c = line; *c != '\0'; c++)
+        *c = *c == '\t' ? ' ' : *c == '\n' ? '\0' : *c;
+    append(row, LINE_SIZE, line, "");
+}
+
+static p2p_status
+finish(sweep *s, size_t which)
+{
+    tool_job *job = &s->job[which];
+    char row[LINE_SIZE];
+    json_t *object;
+
+    snprintf(row, sizeof row, "%s", s->key[which]);
+    rewind(job->out);
+    object = json_loadf(job->out, 0, NULL);
+    for (const char *const *r = results; *r != NULL; r++)
+        append_result(row, json_object_get(object, *r));
+    append_ratio(row, object);
+    append_note(row, job->err);
+    json_decref(object);
+    job_end(job);
+    return add_row(s, row);
+}
+
+static p2p_status
+refuse(sweep *s, const char *key, const char *why)
+{
+    char row[LINE_SIZE];
+
+    snprintf(row, sizeof row, "%s", key);
+    for (const char *const *r = results; *r != NULL; r++)
+        append(row, sizeof row, "n/a", "\t");
+    append(row, sizeof row, "n/a\t", why);
+    return add_row(s, row);
+}
+
+static p2p_status
+start(sweep *s, size_t which, size_t combination)
+{
+    static char words[SETTINGS_MOST][WORD_SIZE];
+    sweep_folder folder = table_folder(s->output, s->key[which]);
+    p2p_status st;
+    /* Rows must be comparable, so the default method is fixed. A later --method replaces it. */
+    char *argv[SETTINGS_MOST + 8] = { "p2popt", "run", "--json", "--quiet", "--method=cold", "--output", folder.s };
+
+    for (size_t i = 0; i < s->count; i++) {
+        const setting *at = &s->settings[i];
+
+        if ((size_t)snprintf(words[i], WORD_SIZE, "--%s=%s", at->name, at->value[value_of(s, i, combination)]) >=
+            WORD_SIZE)
+            return p2p_fail(P2P_EINVAL, "--%s: expected fewer than %d characters", at->name, WORD_SIZE);
+        argv[7 + i] = words[i];
+    }
+    st = output_folder(folder.s);
+    return st == P2P_OK ? job_start(&s->job[which], argv) : st;
+}
+
+static const char *
+impossible(const sweep *s, size_t combination)
+{
+    for (size_t i = 0; i < s->count; i++)
+        if (s->settings[i].why_not[value_of(s, i, combination)] != NULL)
+            return s->settings[i].why_not[value_of(s, i, combination)];
+    return NULL;
+}
+
+/* A job that is free, after waiting for one if need be; JOBS_MOST after a signal. */
+static p2p_status
+free_job(sweep *s, size_t *which)
+{
+    for (*which = 0; *which < s->jobs; ++*which)
+        if (s->job[*which].out == NULL)
+            return P2P_OK;
+    *which = job_wait(s->job, s->jobs);
+    if (*which == s->jobs)
+        return P2P_OK;
+    return finish(s, *which);
+}
+
+static void
+begin_progress(sweep *s)
+{
+    char key[LINE_SIZE];
+
+    for (size_t i = 0; i < combinations(s); i++) {
+        describe(s, i, key);
+        s->missing += !table_has(&s->table, key);
+    }
+    progress_begin("sweep");
+    show_progress(s);
+}
+
+static p2p_status
+sweep_all(sweep *s)
+{
+    const size_t count = combinations(s);
+    char key[LINE_SIZE];
+    const char *why;
+    size_t which;
+    p2p_status st = P2P_OK;
+
+    begin_progress(s);
+    for (size_t i = 0; i < count && st == P2P_OK && !stop; i++) {
+        describe(s, i, key);
+        if (table_has(&s->table, key))
+            continue;
+        if ((why = impossible(s, i)) != NULL)
+            st = refuse(s, key, why);
+        else if ((st = free_job(s, &which)) == P2P_OK && which < s->jobs) {
+            memcpy(s->key[which], key, sizeof key);
+            st = start(s, which, i);
+        }
+    }
+    for (size_t i = 0; i < s->jobs && st == P2P_OK && !stop; i++)
+        while (s->job[i].out != NULL && st == P2P_OK && !stop && (which = job_wait(s->job, s->jobs)) < s->jobs)
+            st = finish(s, which);
+    for (size_t i = 0; i < s->jobs; i++)
+        job_end(&s->job[i]);
+    progress_end();
+    return st;
+}
+
+static int
+run(int argc, char **argv)
+{
+    static sweep s = { .jobs = 1 };
+    const struct sigaction action = { .sa_handler = on_signal };
+    p2p_swarm *checked;
+    int opt;
+    p2p_status st;
+
+    self = swarm_arguments_join(&sweep_command);
+    if ((st = p2p_swarm_new(&checked)) != P2P_OK)
+        return command_failure(&self, st);
+    while ((opt = command_next_option(&self, argc, argv)) != -1)
+        take(&s, checked, opt);
+    p2p_swarm_destroy(&checked);
+    command_no_operands(&self, argc, argv);
+    if (s.output == NULL)
+        return command_usage_error(&self, "--output FILE is missing");
+    if (find_setting(&s, "transport") == NULL)
+        add_value(&s, "transport", "sim");
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+    if ((st = expand_ratios(&s)) == P2P_OK && (st = open_table(&s)) == P2P_OK)
+        st = sweep_all(&s);
+    table_close(&s.table);
+    if (st != P2P_OK)
+        return command_failure(&self, st);
+    return command_flush(&self) == EXIT_OK && !stop ? EXIT_OK : EXIT_RUN;
+}
+
+const command sweep_command = { "sweep", "Repeat a run over methods, compressors, nodes, seeds, ...",
+                                "--output FILE [OPTION]...", options, run };
