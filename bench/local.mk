@@ -4,31 +4,31 @@ bench_programs = %D%/aggregator_bench %D%/compressor_bench %D%/convergence_bench
 EXTRA_PROGRAMS += $(bench_programs)
 CLEANFILES += $(bench_programs)
 bench_aggregator_bench_SOURCES = %D%/aggregator_bench.c %D%/bench.c %D%/bench.h
-bench_aggregator_bench_LDADD = libp2popt.la
+bench_aggregator_bench_LDADD = libos.la libp2popt.la
 bench_compressor_bench_SOURCES = %D%/compressor_bench.c %D%/techniques.c %D%/techniques.h %D%/techniques.inc \
 	%D%/bench.c %D%/bench.h
-bench_compressor_bench_LDADD = libp2popt.la
+bench_compressor_bench_LDADD = libos.la libp2popt.la
 $(bench_compressor_bench_OBJECTS): CFLAGS := $(CFLAGS:-O2=-O3)
 bench_convergence_bench_SOURCES = %D%/convergence_bench.c %D%/bench.c %D%/bench.h
-bench_convergence_bench_LDADD = libp2popt.la -lpthread -lm
+bench_convergence_bench_LDADD = libos.la libp2popt.la -lpthread -lm
 bench_engine_bench_SOURCES = %D%/engine_bench.c %D%/raw_ring.c %D%/raw_ring.h %D%/bench.c %D%/bench.h
 bench_engine_bench_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS)
-bench_engine_bench_LDADD = $(ZMQ_LIBS) $(JANSSON_LIBS) -lpthread
+bench_engine_bench_LDADD = libos.la $(ZMQ_LIBS) $(JANSSON_LIBS) -lpthread
 bench_gradient_bench_SOURCES = %D%/gradient_bench.c %D%/bench.c %D%/bench.h
-bench_gradient_bench_LDADD = libp2popt.la $(BLAS_LIBS)
+bench_gradient_bench_LDADD = libos.la libp2popt.la $(BLAS_LIBS)
 bench_kernel_bench_SOURCES = %D%/kernel_bench.c %D%/bench.c %D%/bench.h
 bench_kernel_bench_LDADD = libcore.la $(BLAS_LIBS)
 bench_overlap_bench_SOURCES = %D%/overlap_bench.c tests/fault/relay.c tests/fault/relay.h %D%/bench.c %D%/bench.h
 bench_overlap_bench_LDADD = libcore.la -lpthread -lm
 bench_cipher_bench_SOURCES = %D%/cipher_bench.c %D%/bench.c %D%/bench.h
-bench_cipher_bench_LDADD = $(SODIUM_LIBS)
+bench_cipher_bench_LDADD = libos.la $(SODIUM_LIBS)
 bench_peers_ring_SOURCES = %D%/peers_ring.c %D%/bench.c %D%/bench.h
-bench_peers_ring_LDADD = libp2popt.la
+bench_peers_ring_LDADD = libos.la libp2popt.la
 bench_search_grid_SOURCES = %D%/search_grid.c tests/golden/lockstep.c tests/golden/lockstep.h
 bench_search_grid_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/golden
 bench_search_grid_LDADD = libcore.la -lm
 bench_sim_bench_SOURCES = %D%/sim_bench.c %D%/bench.c %D%/bench.h
-bench_sim_bench_LDADD =
+bench_sim_bench_LDADD = libos.la
 
 EXTRA_DIST += %D%/plan-on-a-link.sh %D%/run-bench.sh %D%/slow-links.sh \
 	%D%/train-digits.sh %D%/tune-situations.sh %D%/README.md
