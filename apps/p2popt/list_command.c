@@ -15,7 +15,11 @@ enum { CLASS_MAX = 256 };
 enum { LIST_KEYS = P2P_FAMILY_COUNT, LIST_COUNT };
 static const char *const plurals[LIST_COUNT] = { "methods",     "compressors", "topologies", "mixings",  "problems",
                                                  "aggregators", "transports",  "attacks",    "channels", "keys" };
-static const char *const type_names[] = { "int", "real", "count", "bool", "choice", "text", "real" };
+static const char *const type_names[] = {
+    [P2P_OPT_INT] = "int",       [P2P_OPT_REAL] = "real", [P2P_OPT_COUNT] = "count", [P2P_OPT_BOOL] = "bool",
+    [P2P_OPT_CHOICE] = "choice", [P2P_OPT_TEXT] = "text", [P2P_OPT_STEP] = "real",   [P2P_OPT_TIME] = "time",
+    [P2P_OPT_SIZE] = "size",     [P2P_OPT_RATE] = "rate",
+};
 
 static int
 is_family(size_t family, const char *word)

@@ -522,7 +522,7 @@ typedef struct {
  * @param config     rank, identity, listen, listen_fd and problem are not used; callbacks come from one thread at a
  *                   time. The last report of each node (end is not P2P_END_NONE) has its solution. If the run ends
  *                   before the first round, there are no reports.
- * @param transport  "sim" or "sim:latency=0.001,bandwidth=1e8,compute=0.01" (one thread, virtual clock: same
+ * @param transport  "sim" or "sim:latency=1ms,bandwidth=1Gbps,compute=10ms" (one thread, virtual clock: same
  *                   description, same events, same reports), or "inproc" (a thread a node).
  * @param links      of "sim"; NULL: those of the spec.
  * @param problem_of gives each node its problem, which the node then owns; NULL: the swarm's problem and data.

@@ -20,7 +20,10 @@ typedef enum {
     P2P_OPT_BOOL,   /* int64_t 0 or 1; 0/1, no/yes, false/true */
     P2P_OPT_CHOICE, /* int64_t: index into the words of `min` */
     P2P_OPT_TEXT,   /* p2p_text; parentheses protect commas */
-    P2P_OPT_STEP    /* as REAL; where it may be auto, auto*4 too: NaN with a factor (p2p_auto_factor) */
+    P2P_OPT_STEP,   /* as REAL; where it may be auto, auto*4 too: NaN with a factor (p2p_auto_factor) */
+    P2P_OPT_TIME,   /* as REAL, in seconds; also 30ms, 2h (units.h) */
+    P2P_OPT_SIZE,   /* as INT, in bytes, rounded up; also 64kB, 4MiB */
+    P2P_OPT_RATE    /* as REAL, in bytes per second; also 10Mbps, 1MB/s */
 } p2p_option_type;
 
 /** A count, or a share of a dimension that is known later. */
@@ -63,7 +66,8 @@ p2p_auto_factor(double value)
  * One option of a registry entry. A table ends with a NULL key.
  *
  * Ranges are closed; a leading "(" or a trailing ")" opens an end: min "(0", max "1)". "auto" is accepted where
- * it is the default. A CHOICE lists its words in min, as "auto|fixed|gaps", and has no max.
+ * it is the default. A CHOICE lists its words in min, as "auto|fixed|gaps", and has no max. The default and the bounds of a
+ * TIME, SIZE or RATE may have units.
  */
 typedef struct {
     const char *key; /* canonical name; further names after '|', as "lambda|lam" */

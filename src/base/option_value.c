@@ -4,6 +4,7 @@
 #include "base/decimal.h"
 #include "base/fail.h"
 #include "base/text.h"
+#include "base/units_text.h"
 
 #include <errno.h>
 #include <float.h>
@@ -37,6 +38,18 @@ p2pi_option_find(const p2p_option *options, p2pi_span key)
 
 /* ---- reading */
 
+static int
+has_unit(const p2p_option *o)
+{
+    return o->type == P2P_OPT_TIME || o->type == P2P_OPT_SIZE || o->type == P2P_OPT_RATE;
+}
+
+static p2p_quantity
+quantity_of(const p2p_option *o)
+{
+    return o->type == P2P_OPT_TIME ? P2P_TIME : o->type == P2P_OPT_SIZE ? P2P_SIZE : P2P_RATE;
+}
+
 /* A finite number: decimal, exponent, a quotient "1/8", or with allow_percent "1%". Nothing may follow it. */
 static int
 read_number(const char *text, int allow_percent, double *value, int *percent)
@@ -63,23 +76,33 @@ read_number(const char *text, int allow_percent, double *value, int *percent)
     return *end == '\0' && isfinite(v);
 }
 
+/* The value of a real number, a time, a size or a rate, before the check of its range. */
+static int
+read_scalar(const p2p_option *o, const char *text, double *value)
+{
+    int percent;
+
+    return has_unit(o) ? p2pi_quantity_read(quantity_of(o), text, value) : read_number(text, 0, value, &percent);
+}
+
 /* A bound of an option without the parenthesis that opens its end. NaN if the table has no number there. */
 static double
-bound_of(const char *bound)
+bound_of(const p2p_option *o, const char *bound)
 {
     char text[64];
+    const char *number = text + (bound[0] == '(');
     double value;
     int percent;
 
     snprintf(text, sizeof text, "%.*s", (int)strcspn(bound, ")"), bound);
-    return read_number(text + (text[0] == '('), 1, &value, &percent) ? value : NAN;
+    return read_scalar(o, number, &value) || read_number(number, 1, &value, &percent) ? value : NAN;
 }
 
 static int
 in_range(const p2p_option *o, double v)
 {
-    return (o->min == NULL || (o->min[0] == '(' ? v > bound_of(o->min) : v >= bound_of(o->min))) &&
-           (o->max == NULL || (strchr(o->max, ')') ? v < bound_of(o->max) : v <= bound_of(o->max)));
+    return (o->min == NULL || (o->min[0] == '(' ? v > bound_of(o, o->min) : v >= bound_of(o, o->min))) &&
+           (o->max == NULL || (strchr(o->max, ')') ? v < bound_of(o, o->max) : v <= bound_of(o, o->max)));
 }
 
 /* 25000, or 25e3, as the ranges of options are written. */
@@ -114,13 +137,22 @@ read_int(const p2p_option *o, const char *text, int64_t *value)
 static int
 read_real(const p2p_option *o, const char *text, double *value)
 {
-    int percent;
-
     if (strcmp(text, "auto") == 0 && strcmp(o->value, "auto") == 0) {
         *value = NAN;
         return 1;
     }
-    return read_number(text, 0, value, &percent) && in_range(o, *value);
+    return read_scalar(o, text, value) && in_range(o, *value);
+}
+
+static int
+read_size(const p2p_option *o, const char *text, int64_t *value)
+{
+    double bytes;
+
+    if (!read_real(o, text, &bytes) || bytes >= 0x1p63)
+        return 0;
+    *value = p2p_is_auto(bytes) ? P2P_AUTO_INT : (int64_t)ceil(bytes);
+    return 1;
 }
 
 /* The factor of "auto*4" goes in the bits of a NaN that say nothing. */
@@ -190,7 +222,11 @@ read_value(const p2p_option *o, const char *text, void *where)
     case P2P_OPT_INT:
         return read_int(o, text, where);
     case P2P_OPT_REAL:
+    case P2P_OPT_TIME:
+    case P2P_OPT_RATE:
         return read_real(o, text, where);
+    case P2P_OPT_SIZE:
+        return read_size(o, text, where);
     case P2P_OPT_STEP:
         return read_step(o, text, where);
     case P2P_OPT_COUNT:
@@ -209,16 +245,25 @@ read_value(const p2p_option *o, const char *text, void *where)
 static int
 is_number(const p2p_option *o)
 {
-    return o->type <= P2P_OPT_COUNT || o->type == P2P_OPT_STEP;
+    return o->type <= P2P_OPT_COUNT || o->type == P2P_OPT_STEP || has_unit(o);
 }
 
-/* What an option allows, for messages: "a number in (0, 1]", "auto", ... */
+/* What an option allows, for messages: "a number from 0 to 1", ... */
 static void
 allowed(const p2p_option *o, char *text, size_t cap)
 {
-    static const char *const kind[] = { "an integer", "a number", "a count, or a percentage such as 1%",
-                                        "0 or 1",     "one of",   "a text",
-                                        "a number" };
+    static const char *const kind[] = {
+        [P2P_OPT_INT] = "an integer",
+        [P2P_OPT_REAL] = "a number",
+        [P2P_OPT_COUNT] = "a count, or a percentage such as 1%",
+        [P2P_OPT_BOOL] = "0 or 1",
+        [P2P_OPT_CHOICE] = "one of",
+        [P2P_OPT_TEXT] = "a text",
+        [P2P_OPT_STEP] = "a number",
+        [P2P_OPT_TIME] = "a time",
+        [P2P_OPT_SIZE] = "a size",
+        [P2P_OPT_RATE] = "a rate",
+    };
     const char *low = o->min ? o->min : "", *high = o->max ? o->max : "";
     size_t high_len = strlen(high);
     int low_open = low[0] == '(', high_open = high_len > 0 && high[high_len - 1] == ')';
@@ -239,6 +284,18 @@ allowed(const p2p_option *o, char *text, size_t cap)
         p2pi_text_append(text, cap, " (%s excluded)", low + 1);
     if (is_number(o) && high_open)
         p2pi_text_append(text, cap, " (%.*s excluded)", (int)high_len - 1, high);
+}
+
+/* The end of the message about a refused value. It names the units if the value has none of them, else the range. */
+static void
+expected(const p2p_option *o, const char *refused, char *text, size_t cap)
+{
+    double value;
+
+    if (has_unit(o) && !read_scalar(o, refused, &value))
+        snprintf(text, cap, "%s", p2pi_quantity_expected(quantity_of(o), refused));
+    else
+        allowed(o, text, cap);
     if (is_number(o) && strcmp(o->value, "auto") == 0)
         p2pi_text_append(text, cap, o->type == P2P_OPT_STEP ? ", auto, or a multiple such as auto*2" : ", or auto");
 }
@@ -256,7 +313,7 @@ words_of(const p2p_option *o)
 p2p_status
 p2pi_option_set(const char *family, const char *member, const p2p_option *o, p2pi_span value, void *param)
 {
-    char text[P2P_TEXT_MAX], what[256];
+    char text[P2P_TEXT_MAX] = "", what[256];
     void *where = (char *)param + o->offset;
     p2pi_span key = p2pi_option_key(o);
 
@@ -266,7 +323,7 @@ p2pi_option_set(const char *family, const char *member, const p2p_option *o, p2p
         if (strlen(text) == value.len && read_value(o, text, where))
             return P2P_OK;
     }
-    allowed(o, what, sizeof what);
+    expected(o, text, what, sizeof what);
     return p2p_fail(P2P_EINVAL, "%s \"%s\": %.*s=%.*s: expected %s%s", family, member, (int)key.len, key.at,
                     (int)(value.len > 80 ? 80 : value.len), value.at, what,
                     p2p_suggest(&(p2p_suggestion){ 0 }, value.at, value.len, words_of(o)));
@@ -297,6 +354,7 @@ p2pi_option_format(const p2p_option *o, const void *param, char *text, size_t ca
     switch (o->type) {
     case P2P_OPT_INT:
     case P2P_OPT_BOOL:
+    case P2P_OPT_SIZE:
         memcpy(&i, where, sizeof i);
         if (i == P2P_AUTO_INT)
             p2pi_text_append(text, cap, "auto");
@@ -305,6 +363,8 @@ p2pi_option_format(const p2p_option *o, const void *param, char *text, size_t ca
         break;
     case P2P_OPT_REAL:
     case P2P_OPT_STEP:
+    case P2P_OPT_TIME:
+    case P2P_OPT_RATE:
         memcpy(&v, where, sizeof v);
         if (!p2p_is_auto(v)) {
             p2pi_text_real(text, cap, v);

@@ -130,7 +130,7 @@ p2pi_quantity_expected(p2p_quantity kind, const char *text)
     const char *name = split(text, &number);
 
     if (kind == P2P_TIME)
-        return "a time such as 30ms or 2h (units ns, us, ms, s, min, h, d)";
+        return "a time such as 30ms, 10s, 5min or 2h";
     if (name != NULL && is_bits_or_bytes(name) && bytes_per_second_of(name) == 0)
         return "an unambiguous unit, such as Mbit for bits or MB for bytes";
     return kind == P2P_RATE ? "a rate such as 10Mbps, 64kbit or 1MB/s" : "a size such as 64kB or 4MiB";

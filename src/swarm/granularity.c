@@ -1,8 +1,8 @@
 #include "swarm/granularity.h"
 
-#include "base/decimal.h"
 #include "base/fail.h"
 #include "base/text.h"
+#include "base/units_text.h"
 #include "swarm/catalogue.h"
 
 #include <fnmatch.h>
@@ -13,29 +13,14 @@
 
 static const char bucket[] = "bucket:";
 
-double
-p2pi_size_in_bytes(const char *text)
-{
-    static const struct {
-        const char *unit;
-        double bytes;
-    } units[] = { { "B", 1 },        { "kB", 1e3 },     { "MB", 1e6 },    { "GB", 1e9 },
-                  { "KiB", 0x1p10 }, { "MiB", 0x1p20 }, { "GiB", 0x1p30 } };
-    const char *unit;
-    const double number = p2pi_decimal(text, &unit);
-
-    for (size_t i = 0; i < sizeof units / sizeof *units && unit > text; i++)
-        if (strcmp(unit, units[i].unit) == 0)
-            return number * units[i].bytes;
-    return -1;
-}
-
 /* Bytes of "bucket:25MB", or 0 if the text is not valid. */
 static double
 bucket_bytes(const char *value)
 {
-    const double bytes = strncmp(value, bucket, strlen(bucket)) == 0 ? p2pi_size_in_bytes(value + strlen(bucket)) : 0;
+    double bytes;
 
+    if (strncmp(value, bucket, strlen(bucket)) != 0 || !p2pi_quantity_read(P2P_SIZE, value + strlen(bucket), &bytes))
+        return 0;
     return bytes >= 8 && bytes <= 1e10 ? bytes : 0;
 }
 
@@ -47,7 +32,7 @@ p2pi_granularity_check(const char *value)
     return p2p_fail(
         P2P_EINVAL,
         "description \"swarm\": granularity \"%.80s\": expected model, layer, or bucket:SIZE with SIZE from "
-        "8B to 10GB in B, kB, MB or GB, such as 25MB%s",
+        "8B to 10GB, such as 25MB%s",
         value,
         strncmp(value, "bucket", 6) == 0
             ? ""

@@ -20,7 +20,4 @@ p2p_status p2pi_layer_overrides_check(const char *value);
  */
 p2p_status p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, char text[P2PI_SPEC_MAX]);
 
-/** Bytes of a size with a unit, such as "25MB" or "64KiB". Negative if the text has no such form. */
-double p2pi_size_in_bytes(const char *text);
-
 #endif

@@ -38,8 +38,9 @@ static const p2p_option keys[] = {
       offsetof(p2pi_description, granularity) },
     { "layer", P2P_OPT_TEXT, "", NULL, NULL, "layers with a compressor of their own, as in W1=topk:k=1%;b*=identity",
       offsetof(p2pi_description, layer) },
-    { "part", P2P_OPT_INT, "auto", "0", "2e9",
-      "bytes of layers in a message, such as 4MB; 0: whole vectors; auto: chunks", offsetof(p2pi_description, part) },
+    { "part", P2P_OPT_SIZE, "auto", "0", "2GB",
+      "size of the layers in a message, such as 4MB; 0: whole vectors; auto: chunks",
+      offsetof(p2pi_description, part) },
     { "threads", P2P_OPT_INT, "auto", "1", "64", "threads of a node that encode and mix parts; auto: up to 4",
       offsetof(p2pi_description, threads) },
     { "aggregator", P2P_OPT_TEXT, "mean", NULL, NULL,
@@ -67,15 +68,13 @@ static const p2p_option keys[] = {
       offsetof(p2pi_description, rounds) },
     { "tolerance", P2P_OPT_REAL, "0", "0", NULL, "end when a proven bound on f - f* is at most this; 0: never",
       offsetof(p2pi_description, tolerance) },
-    { "round-timeout", P2P_OPT_REAL, "10", "0.01", "86400",
-      "seconds without a message after which a neighbour has failed", offsetof(p2pi_description, round_timeout) },
-    { "round-timeout-most", P2P_OPT_REAL, "60", "0.01", "86400",
-      "upper limit in seconds of the timeout, which adapts to slow neighbours",
-      offsetof(p2pi_description, round_timeout_most) },
-    { "connect-timeout", P2P_OPT_REAL, "60", "0.01", "31536000",
-      "seconds to wait for neighbours at the start, or if none is left",
-      offsetof(p2pi_description, connect_timeout) },
-    { "return-timeout", P2P_OPT_REAL, "0", "0", "604800", "seconds that a tolerance waits for nodes that are absent",
+    { "round-timeout", P2P_OPT_TIME, "10s", "10ms", "1d", "time without a message after which a neighbour has failed",
+      offsetof(p2pi_description, round_timeout) },
+    { "round-timeout-most", P2P_OPT_TIME, "60s", "10ms", "1d",
+      "upper limit of the timeout, which adapts to slow neighbours", offsetof(p2pi_description, round_timeout_most) },
+    { "connect-timeout", P2P_OPT_TIME, "60s", "10ms", "365d",
+      "time to wait for neighbours at the start, or if none is left", offsetof(p2pi_description, connect_timeout) },
+    { "return-timeout", P2P_OPT_TIME, "0", "0", "7d", "time that a tolerance waits for nodes that are absent",
       offsetof(p2pi_description, return_timeout) },
     { "security", P2P_OPT_CHOICE, "curve", "curve|none|insecure", NULL,
       "curve: encrypted, members only; none: open, on this machine only; insecure: open anywhere",
@@ -218,17 +217,12 @@ p2p_status
 p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
 {
     const p2p_option *option;
-    char bytes[32];
     p2p_status st;
 
     if (key == NULL || value == NULL)
         return p2pi_fail_null(__func__);
     if ((option = find(key)) == NULL)
         return p2pi_swarm_unknown(key, "");
-    if (strcmp(key, "part") == 0 && p2pi_size_in_bytes(value) >= 0) {
-        p2pi_print(bytes, sizeof bytes, "%.0f", p2pi_size_in_bytes(value));
-        value = bytes;
-    }
     if ((st = fixed(self)) != P2P_OK || (st = check_value(option, value)) != P2P_OK ||
         (st = store(self, (size_t)(option - keys), value)) != P2P_OK)
         return st;

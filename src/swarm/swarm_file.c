@@ -209,7 +209,7 @@ p2pi_swarm_parse(p2p_swarm **out, const char *path, const uint8_t *text, size_t 
     else {
         yaml_parser_set_input_string(&r.parser, text, len);
         /* A file describes sites, which must outlast a long failure of their root or their network. */
-        if ((st = p2p_swarm_set(r.swarm, "connect-timeout", "1209600")) == P2P_OK)
+        if ((st = p2p_swarm_set(r.swarm, "connect-timeout", "14d")) == P2P_OK)
             st = read_document(&r);
         yaml_event_delete(&r.event);
         yaml_parser_delete(&r.parser);
@@ -259,6 +259,10 @@ write_key(FILE *out, const p2p_option *option, const char *value)
     fprintf(out, "\n# %s\n", option->help);
     if (option->type == P2P_OPT_CHOICE)
         fprintf(out, "# One of %s.\n", option->min);
+    if (option->type == P2P_OPT_TIME)
+        fputs("# Seconds, or a time with a unit such as 500ms or 2h.\n", out);
+    if (option->type == P2P_OPT_SIZE)
+        fputs("# Bytes, or a size with a unit such as 64kB or 4MiB.\n", out);
     fprintf(out, "%s: ", option->key);
     if (option->type == P2P_OPT_TEXT)
         write_quoted(out, "", value);

@@ -3,13 +3,12 @@
 #include <p2popt/node.h>
 
 static const p2p_option sim_options[] = {
-    { "latency", P2P_OPT_REAL, "0", "0", "86400", "seconds from one node to another",
-      offsetof(p2p_sim_links, latency) },
-    { "bandwidth", P2P_OPT_REAL, "0", "0", NULL, "bytes per second of each link and direction; 0: unbounded",
+    { "latency", P2P_OPT_TIME, "0", "0", "1d", "time from one node to another", offsetof(p2p_sim_links, latency) },
+    { "bandwidth", P2P_OPT_RATE, "0", "0", NULL, "rate of each link and direction; 0: unbounded",
       offsetof(p2p_sim_links, bandwidth) },
-    { "compute", P2P_OPT_REAL, "0", "0", "86400", "seconds a node needs for a stage",
+    { "compute", P2P_OPT_TIME, "0", "0", "1d", "time that a node needs for a stage",
       offsetof(p2p_sim_links, compute) },
-    { "line", P2P_OPT_REAL, "0", "0", NULL, "bytes per second that all links of a node share; 0: unbounded",
+    { "line", P2P_OPT_RATE, "0", "0", NULL, "rate that all links of a node share; 0: unbounded",
       offsetof(p2p_sim_links, line) },
     { "cpu", P2P_OPT_REAL, "0", "0", "1000000", "seconds of a node for each second of measured CPU time",
       offsetof(p2p_sim_links, cpu) },
@@ -18,9 +17,9 @@ static const p2p_option sim_options[] = {
     { "loss", P2P_OPT_REAL, "0", "0", "1)", "fraction of messages that never arrive", offsetof(p2p_sim_links, loss) },
     { "churn", P2P_OPT_INT, "0", "0", "1000000", "number of faults: restarts, pauses and partitions",
       offsetof(p2p_sim_links, churn) },
-    { "churn-every", P2P_OPT_REAL, "1", "(0", "86400", "mean seconds from one fault to the next",
+    { "churn-every", P2P_OPT_TIME, "1s", "(0", "1d", "mean time from one fault to the next",
       offsetof(p2p_sim_links, churn_every) },
-    { "churn-for", P2P_OPT_REAL, "1", "(0", "86400", "mean seconds that a fault lasts",
+    { "churn-for", P2P_OPT_TIME, "1s", "(0", "1d", "mean time that a fault lasts",
       offsetof(p2p_sim_links, churn_for) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };

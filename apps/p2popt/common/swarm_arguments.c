@@ -15,7 +15,11 @@ static unsigned char given[MAX_KEYS];
 static const char *
 argument_of(const p2p_option *key)
 {
-    static const char *const by_type[] = { "N", "X", "COUNT", "yes|no", "WORD", "TEXT" };
+    static const char *const by_type[] = {
+        [P2P_OPT_INT] = "N",       [P2P_OPT_REAL] = "X",    [P2P_OPT_COUNT] = "COUNT", [P2P_OPT_BOOL] = "yes|no",
+        [P2P_OPT_CHOICE] = "WORD", [P2P_OPT_TEXT] = "TEXT", [P2P_OPT_STEP] = "X",      [P2P_OPT_TIME] = "TIME",
+        [P2P_OPT_SIZE] = "SIZE",   [P2P_OPT_RATE] = "RATE",
+    };
 
     for (int family = 0; family < P2P_FAMILY_COUNT; family++)
         if (strcmp(key->key, p2p_family_name((p2p_family)family)) == 0)

@@ -241,7 +241,7 @@ run(int argc, char **argv)
 
     self = swarm_arguments_join(&init_command);
     /* Sites start at different times, and can be cut off for days. They wait for two weeks. */
-    if ((st = p2p_swarm_new(&swarm)) != P2P_OK || (st = p2p_swarm_set(swarm, "connect-timeout", "1209600")) != P2P_OK)
+    if ((st = p2p_swarm_new(&swarm)) != P2P_OK || (st = p2p_swarm_set(swarm, "connect-timeout", "14d")) != P2P_OK)
         return command_failure(&self, st);
     read_arguments(&p, swarm, argc, argv);
     identities = calloc(p.nodes, sizeof *identities);

@@ -1,7 +1,9 @@
 /* Times, sizes and rates as text. */
+#include "base/option_value.h"
 #include "runner.h"
 
 #include <math.h>
+#include <p2popt/swarm.h>
 #include <p2popt/units.h>
 #include <string.h>
 
@@ -125,6 +127,81 @@ START_TEST(the_parser_accepts_the_output)
 }
 END_TEST
 
+/* ---- the options of the registry and the keys of a swarm */
+
+/* Returns the canonical text of a value, or "" if the option refuses the value. */
+static p2p_text
+canonical(p2p_option option, const char *value)
+{
+    p2p_text stored, text = { "" };
+
+    option.offset = 0;
+    if (p2pi_option_set("family", "member", &option, p2pi_span_of(value), &stored) == P2P_OK)
+        p2pi_option_format(&option, &stored, text.s, sizeof text.s);
+    return text;
+}
+
+static void
+assert_units(const p2p_option *option, const char *with_unit, const char *plain, const char *wrong_kind)
+{
+    p2p_option unbounded = *option;
+
+    ck_assert_msg(canonical(*option, option->value).s[0] != '\0', "%s", p2p_last_error());
+    unbounded.min = unbounded.max = NULL;
+    ck_assert(strcmp(canonical(unbounded, with_unit).s, plain) == 0);
+    ck_assert(strcmp(canonical(unbounded, plain).s, plain) == 0);
+    ck_assert(canonical(unbounded, wrong_kind).s[0] == '\0');
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "such as"));
+}
+
+/* The option cpu is a ratio of two times. */
+static int
+should_have_unit(const p2p_option *option)
+{
+    return strcmp(option->key, "cpu") != 0 &&
+           (strstr(option->help, "seconds") || strstr(option->help, "bytes") || strstr(option->key, "timeout"));
+}
+
+static void
+assert_options(const p2p_option *option)
+{
+    for (; option != NULL && option->key != NULL; option++)
+        if (option->type == P2P_OPT_TIME)
+            assert_units(option, "1.5min", "90", "1kB");
+        else if (option->type == P2P_OPT_SIZE)
+            assert_units(option, "4MiB", "4194304", "10ms");
+        else if (option->type == P2P_OPT_RATE)
+            assert_units(option, "1Mbps", "125000", "10ms");
+        else if (option->type == P2P_OPT_INT || option->type == P2P_OPT_REAL)
+            ck_assert_msg(!should_have_unit(option), "%s: expected the type of a time, size or rate", option->key);
+}
+
+START_TEST(all_options_accept_the_units_of_their_kind)
+{
+    const p2p_entry *entry;
+
+    assert_options(p2p_swarm_options());
+    for (int family = 0; family < P2P_FAMILY_COUNT; family++)
+        for (size_t i = 0; (entry = p2p_family_entry((p2p_family)family, i)) != NULL; i++)
+            assert_options(entry->options);
+}
+END_TEST
+
+START_TEST(bounds_have_units)
+{
+    const p2p_option timeout = { "timeout", P2P_OPT_TIME, "10s", "10ms", "1d)", "", 0 };
+    const p2p_option size = { "size", P2P_OPT_SIZE, "auto", NULL, NULL, "", 0 };
+
+    ck_assert(strcmp(canonical(timeout, "0.01").s, "0.01") == 0);
+    ck_assert(canonical(timeout, "9ms").s[0] == '\0');
+    ck_assert(canonical(timeout, "24h").s[0] == '\0');
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "timeout=24h: expected a time from 10ms to 1d (1d excluded)"));
+    ck_assert(strcmp(canonical(size, "auto").s, "auto") == 0);
+    ck_assert(strcmp(canonical(size, "9bit").s, "2") == 0);
+    ck_assert(canonical(size, "1e19").s[0] == '\0');
+}
+END_TEST
+
 Suite *units_suite(void);
 
 Suite *
@@ -138,6 +215,8 @@ units_suite(void)
     tcase_add_test(all, wrong_units_are_refused);
     tcase_add_loop_test(all, values_have_three_digits_and_a_fitting_unit, 0, sizeof printed / sizeof *printed);
     tcase_add_loop_test(all, the_parser_accepts_the_output, 0, P2P_RATE + 1);
+    tcase_add_test(all, all_options_accept_the_units_of_their_kind);
+    tcase_add_test(all, bounds_have_units);
     suite_add_tcase(suite, all);
     tcase_add_checked_fixture(comma, take_decimal_comma, leave_decimal_comma);
     tcase_add_loop_test(comma, texts_give_exact_values, 0, sizeof accepted / sizeof *accepted);

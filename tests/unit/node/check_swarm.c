@@ -142,7 +142,7 @@ START_TEST(bad_values_say_what_is_allowed)
         { "aggregator", "meen", "aggregator \"meen\": unknown; did you mean mean?", P2P_EPARSE },
         { "problem", "logistik", "problem \"logistik\": unknown; did you mean logistic?", P2P_EPARSE },
         { "granularity", "layers", "granularity \"layers\": expected model, layer, or bucket:SIZE", P2P_EINVAL },
-        { "granularity", "bucket:25", "granularity \"bucket:25\": expected", P2P_EINVAL },
+        { "granularity", "bucket:25Mb", "granularity \"bucket:25Mb\": expected", P2P_EINVAL },
         { "granularity", "bucket:1B", "SIZE from 8B to 10GB", P2P_EINVAL },
     };
     p2p_swarm *s;
