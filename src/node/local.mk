@@ -35,7 +35,6 @@ libcore_la_SOURCES += \
 	%D%/membership/deadline.c %D%/membership/deadline.h \
 	%D%/membership/failure_detector.c %D%/membership/failure_detector.h \
 	%D%/membership/fingerprint.c %D%/membership/fingerprint.h \
-	%D%/membership/flapping.c %D%/membership/flapping.h \
 	%D%/membership/handshake.c %D%/membership/handshake.h \
 	%D%/membership/link_state.c %D%/membership/link_state.h \
 	%D%/membership/link_state_quorum.c %D%/membership/link_state_quorum.h \
@@ -49,13 +48,16 @@ libcore_la_SOURCES += \
 	%D%/protocol/components.h \
 	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/loading.c %D%/protocol/loading.h \
-	%D%/protocol/pairing.c %D%/protocol/pairing.h \
+	%D%/protocol/message_kinds.c %D%/protocol/message_kinds.h \
+	%D%/protocol/mode.h \
 	%D%/protocol/pairwise_exchange.c %D%/protocol/pairwise_exchange.h \
+	%D%/protocol/pairwise_mode.c %D%/protocol/pairwise_mode.h \
 	%D%/protocol/recording.c %D%/protocol/recording.h \
 	%D%/protocol/requests.c %D%/protocol/requests.h \
 	%D%/protocol/returning.c %D%/protocol/returning.h \
 	%D%/protocol/rounds.c %D%/protocol/rounds.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
+	%D%/protocol/synchronous_mode.c \
 	%D%/protocol/ticks.c \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
 	%D%/state/checkpoints.c %D%/state/checkpoints.h \

@@ -209,6 +209,17 @@ p2pi_model_transfer_ask(p2pi_model_transfer *self, size_t i)
         p2pi_outbox_control(self->outbox, i, P2PI_WANT, 0, NULL, 0);
 }
 
+/* A session gets at most one model in a round-timeout, because requests are repeated while it travels. */
+void
+p2pi_model_transfer_note_request(p2pi_model_transfer *self, const p2pi_node_message *message)
+{
+    source *s = &self->of[message->from];
+
+    s->wants |=
+        s->session != message->header.session || self->node->now - s->served_at > self->node->values->round_timeout;
+    s->session = message->header.session;
+}
+
 static p2pi_packet *
 pack_model(p2pi_model_transfer *self, const void *model)
 {
@@ -278,8 +289,8 @@ squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
     return sum;
 }
 
-static p2pi_change
-take_model(p2pi_model_transfer *self, p2pi_node_message *message)
+p2pi_change
+p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
 {
     const size_t bytes = model_bytes(self->node), most = bytes + p2pi_model_transfer_kept_most(self->node);
 
@@ -299,20 +310,6 @@ take_model(p2pi_model_transfer *self, p2pi_node_message *message)
     self->received++;
     self->round = MAX(self->round, message->header.round);
     message->packet = NULL;
-    return P2PI_NO_CHANGE;
-}
-
-/* A session gets at most one model in a round-timeout, because requests are repeated while it travels. */
-p2pi_change
-p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
-{
-    source *s = &self->of[message->from];
-
-    if (message->header.kind == P2PI_MODEL)
-        return take_model(self, message);
-    s->wants |=
-        s->session != message->header.session || self->node->now - s->served_at > self->node->values->round_timeout;
-    s->session = message->header.session;
     return P2PI_NO_CHANGE;
 }
 

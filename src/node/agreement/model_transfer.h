@@ -35,7 +35,9 @@ double p2pi_model_transfer_digest(const p2pi_model_transfer *self);
 p2p_status p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own);
 /** Send a WANT to a neighbour, if its model is needed. */
 void p2pi_model_transfer_ask(p2pi_model_transfer *self, size_t i);
-/** Process a WANT or a MODEL. */
+/** Record a WANT, for p2pi_model_transfer_serve. */
+void p2pi_model_transfer_note_request(p2pi_model_transfer *self, const p2pi_node_message *message);
+/** Process a MODEL. */
 p2pi_change p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message);
 /** Choose the model if enough have arrived or the time is over. Returns 0 while the node must wait. */
 int p2pi_model_transfer_choose(p2pi_model_transfer *self);

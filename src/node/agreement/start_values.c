@@ -155,8 +155,7 @@ p2pi_start_values_take(p2pi_start_values *self, const p2pi_node_message *message
         return p2pi_because(P2PI_INVALID, "%s from the wrong side of the tree", p2pi_kind_name(h->kind));
     if (h->kind == P2PI_AGREE)
         return take_report(self, message->from, phase, &numbers);
-    if (node->phase != P2PI_AGREEING || phase != self->results.phases || numbers.count == 0 ||
-        numbers.count != self->results.agreed[phase].count)
+    if (phase != self->results.phases || numbers.count == 0 || numbers.count != self->results.agreed[phase].count)
         return P2PI_NO_CHANGE;
     self->parent_session = h->session;
     p2pi_start_values_conclude(self, &numbers);

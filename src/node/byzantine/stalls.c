@@ -7,16 +7,14 @@
 /* All times are in timeouts. */
 static const double drop_debt = 1.5, most_debt = 4;
 static const double repaid = 0.02; /* debt that expires in one timeout */
-static const double first_quarantine = 30, longest_quarantine = 1000;
 
 typedef struct {
     double lag, lagged_at; /* in this hop; time of the last tick that counted */
     double work;           /* seconds, as the neighbour has reported */
     double debt;
-    double quarantine; /* length of the last one; 0: none since the debt was 0 */
-    int excused;       /* in this hop */
-    int catches_up;    /* in this hop */
-    uint32_t reached;  /* largest earlier round that it has reported */
+    int excused;      /* in this hop */
+    int catches_up;   /* in this hop */
+    uint32_t reached; /* largest earlier round that it has reported */
 } account;
 
 struct p2pi_stalls {
@@ -91,10 +89,10 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
     for (size_t i = 0; i < node->near.degree; i++) {
         account *a = &self->of[i];
 
-        if (p2pi_takes_part(node, i) && (a->debt -= repaid * self->passed) <= 0)
-            a->debt = a->quarantine = 0;
+        if (p2pi_takes_part(node, i))
+            a->debt = fmax(a->debt - repaid * self->passed, 0);
         if (new_hop)
-            *a = (account){ 0, NAN, a->work, a->debt, a->quarantine, .reached = a->reached };
+            *a = (account){ 0, NAN, a->work, a->debt, .reached = a->reached };
     }
     self->round = node->round;
     self->hop = hop;
@@ -151,27 +149,17 @@ p2pi_stalls_lags(p2pi_stalls *self, size_t i)
     return p2pi_because(P2PI_LOST, "it has held up the round for %.3g s", a->lag * self->timeout);
 }
 
-/* If more than f neighbours stall, some of them are honest. f + 1 other neighbours must remain, live or absent. */
-static int
-may_quarantine(const p2pi_stalls *self)
-{
-    size_t banned = 0, remaining = 0;
-
-    for (size_t i = 0; i < self->node->near.degree; i++) {
-        banned += self->node->edges[i].standing == P2PI_BANNED && self->of[i].quarantine > 0;
-        remaining += self->node->edges[i].standing < P2PI_GONE;
-    }
-    return banned < self->node->tolerated && remaining > self->node->tolerated + 1;
-}
-
-double
+int
 p2pi_stalls_dropped(p2pi_stalls *self, size_t i)
 {
     account *a = &self->of[i];
 
     a->debt = fmin(a->debt + drop_debt * fmin(a->lag, 1), most_debt);
-    if (a->debt < most_debt || !may_quarantine(self))
-        return 0;
-    a->quarantine = fmin(fmax(2 * a->quarantine, first_quarantine), longest_quarantine);
-    return a->quarantine * self->node->values->round_timeout;
+    return a->debt == most_debt;
+}
+
+int
+p2pi_stalls_has_debt(const p2pi_stalls *self, size_t i)
+{
+    return self->of[i].debt > 0;
 }

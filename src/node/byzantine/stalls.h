@@ -36,7 +36,8 @@ p2pi_change p2pi_stalls_lags(p2pi_stalls *self, size_t i);
 void p2pi_stalls_describe(const p2pi_stalls *self, p2pi_header *alive);
 /** Read these fields. */
 void p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *alive);
-/** A neighbour that lagged was dropped. Returns the seconds of its quarantine, or 0. */
-double p2pi_stalls_dropped(p2pi_stalls *self, size_t i);
+/** A neighbour that lagged was dropped. Returns 1 if its debt has reached the limit. */
+int p2pi_stalls_dropped(p2pi_stalls *self, size_t i);
+int p2pi_stalls_has_debt(const p2pi_stalls *self, size_t i);
 
 #endif

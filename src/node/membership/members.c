@@ -211,8 +211,7 @@ check_offer(const p2pi_members *self, size_t i, const p2pi_header *h)
     const p2pi_edge_state *edge = &self->edges[i];
     const int up = p2pi_takes_part(self->node, i);
 
-    if (self->node->phase != P2PI_RUNNING || is_outdated(edge, h) ||
-        (h->slot == edge->attempt && (up || edge->restore == h->round)))
+    if (is_outdated(edge, h) || (h->slot == edge->attempt && (up || edge->restore == h->round)))
         return P2PI_NO_CHANGE;
     return up ? p2pi_because(P2PI_CLOSED, "it restarts the edge") : P2PI_ACCEPTED;
 }

@@ -1,7 +1,5 @@
 #include "node/membership/quarantine.h"
 
-#include "wire/short_header.h"
-
 #include <math.h>
 #include <stdio.h>
 
@@ -11,13 +9,32 @@ enum {
     LEAK = 256       /* messages that leave the bucket in a second */
 };
 
+enum {
+    PENALTY_MAX = 10,
+    OUTLIER = 2 /* this limit grows by this multiple of the mean penalty of the other edges */
+};
+
+/* Times, in round timeouts. */
+enum {
+    HALF_LIFE = 30, /* of the penalty */
+    FIRST_QUARANTINE = 30,
+    LONGEST_QUARANTINE = 1000
+};
+
 typedef struct {
-    int connection;         /* of the last control message; -1: none */
-    unsigned strikes, good; /* good: vectors since the last strike was cancelled */
-    unsigned allowed;       /* messages that may still accompany the last vector */
-    double bucket, filled_at;
-    double backlog; /* messages that may have waited while this node did not run */
     p2pi_intake intake;
+    int connection; /* of the last control message; -1: none */
+
+    unsigned strikes;
+    unsigned good; /* vectors since the last strike was cancelled */
+
+    double bucket, filled_at;
+    unsigned allowed; /* messages that may still accompany the last vector */
+    double backlog;   /* messages that may have waited while this node did not run */
+
+    double penalty, failed_at;
+    double backoff; /* round timeouts of the last quarantine for stalls; 0: the neighbour has kept pace since */
+    double until;   /* end of a temporary quarantine; 0: none */
 } record;
 
 struct p2pi_quarantine {
@@ -37,13 +54,23 @@ p2pi_quarantine_new(const p2pi_node_state *node)
     return self;
 }
 
+/* ---- traffic */
+
+void
+p2pi_quarantine_count_bytes(p2pi_quarantine *self, size_t i, size_t bytes)
+{
+    self->total.bytes += bytes;
+    if (i != P2PI_NOBODY)
+        self->of[i].intake.bytes += bytes;
+}
+
 p2pi_intake
 p2pi_quarantine_intake(const p2pi_quarantine *self, size_t i)
 {
     return i == P2PI_NOBODY ? self->total : self->of[i].intake;
 }
 
-/* ---- counting */
+/* ---- invalid messages */
 
 void
 p2pi_quarantine_stranger(p2pi_quarantine *self, uint32_t sender)
@@ -59,6 +86,22 @@ p2pi_quarantine_stranger(p2pi_quarantine *self, uint32_t sender)
     self->node->link->vt->cut(self->node->link);
 }
 
+/* Without authentication, an invalid packet counts against the neighbour that used its connection last. */
+size_t
+p2pi_quarantine_blame(p2pi_quarantine *self, uint32_t sender)
+{
+    const p2pi_node_state *node = self->node;
+    const int connection = sender == P2PI_SENDER_UNKNOWN ? node->link->vt->origin(node->link) : -1;
+    size_t culprit = p2pi_neighbour_of(node, sender);
+
+    for (size_t i = 0; connection >= 0 && culprit == P2PI_NOBODY && i < node->near.degree; i++)
+        if (self->of[i].connection == connection)
+            culprit = i;
+    if (culprit == P2PI_NOBODY)
+        p2pi_quarantine_stranger(self, sender);
+    return culprit;
+}
+
 p2pi_change
 p2pi_quarantine_strike(p2pi_quarantine *self, size_t i)
 {
@@ -72,6 +115,20 @@ p2pi_quarantine_strike(p2pi_quarantine *self, size_t i)
         return P2PI_NO_CHANGE;
     return p2pi_because(P2PI_LOST, "it sent a bad message: %s", p2p_last_error());
 }
+
+void
+p2pi_quarantine_good(p2pi_quarantine *self, size_t i)
+{
+    record *r = &self->of[i];
+
+    r->allowed = 4;
+    if (r->strikes > 0 && ++r->good == WORTH) {
+        r->strikes--;
+        r->good = 0;
+    }
+}
+
+/* ---- the rate limit */
 
 /* An honest neighbour may send an update for each edge at once, and with f > 0 a notice for each node (missing.h). */
 static double
@@ -96,25 +153,6 @@ p2pi_quarantine_unneeded(p2pi_quarantine *self, size_t i)
     return p2pi_because(P2PI_INVALID, "more than %g unneeded messages", capacity);
 }
 
-void
-p2pi_quarantine_slept(p2pi_quarantine *self, double seconds)
-{
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        self->of[i].backlog = fmax(self->of[i].backlog, LEAK * seconds);
-}
-
-void
-p2pi_quarantine_good(p2pi_quarantine *self, size_t i)
-{
-    record *r = &self->of[i];
-
-    r->allowed = 4;
-    if (r->strikes > 0 && ++r->good == WORTH) {
-        r->strikes--;
-        r->good = 0;
-    }
-}
-
 int
 p2pi_quarantine_accompanies(p2pi_quarantine *self, size_t i)
 {
@@ -122,47 +160,10 @@ p2pi_quarantine_accompanies(p2pi_quarantine *self, size_t i)
 }
 
 void
-p2pi_quarantine_pardon(p2pi_quarantine *self, size_t i)
+p2pi_quarantine_slept(p2pi_quarantine *self, double seconds)
 {
-    self->of[i].strikes = 0;
-}
-
-/* ---- packets */
-
-static p2p_status
-read_header(uint32_t sender, const p2pi_packet *packet, p2pi_header *h)
-{
-    const int is_short = p2pi_header_is_short(packet->bytes, packet->len);
-
-    if ((is_short ? p2pi_short_header_read : p2pi_header_read)(h, packet->bytes, packet->len) != P2P_OK)
-        return P2P_EPROTO;
-    if (sender != P2PI_SENDER_UNKNOWN && h->sender != sender)
-        return p2p_fail(P2P_EPROTO, "it claims to be node %u", h->sender);
-    return P2P_OK;
-}
-
-static int
-is_foreign(const p2pi_node_state *node, const p2pi_packet *packet, const p2pi_header *h)
-{
-    return !p2pi_header_is_short(packet->bytes, packet->len) && h->fingerprint != node->fingerprint &&
-           h->kind != P2PI_REFUSE;
-}
-
-/* Without authentication, an invalid packet counts against the neighbour that used its connection last. */
-static p2pi_change
-blame(p2pi_quarantine *self, uint32_t sender, size_t *culprit)
-{
-    const p2pi_node_state *node = self->node;
-    const int connection = sender == P2PI_SENDER_UNKNOWN ? node->link->vt->origin(node->link) : -1;
-
-    *culprit = p2pi_neighbour_of(node, sender);
-    for (size_t i = 0; connection >= 0 && *culprit == P2PI_NOBODY && i < node->near.degree; i++)
-        if (self->of[i].connection == connection)
-            *culprit = i;
-    if (*culprit != P2PI_NOBODY)
-        return P2PI_INVALID;
-    p2pi_quarantine_stranger(self, sender);
-    return P2PI_NO_CHANGE;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].backlog = fmax(self->of[i].backlog, LEAK * seconds);
 }
 
 /* Replies to a whole backlog would exceed the rate limit of the neighbour. It repeats the messages that still matter. */
@@ -175,50 +176,127 @@ skips_backlog(record *r, double now)
     return 1;
 }
 
-/* The rate limit applies to all messages whose number does not grow with the number of rounds. */
-static p2pi_change
-admit(p2pi_quarantine *self, size_t i, p2pi_kind kind)
+p2pi_change
+p2pi_quarantine_admit(p2pi_quarantine *self, size_t i, p2pi_rate_limit limit)
 {
-    p2pi_link *link = self->node->link;
+    const p2pi_node_state *node = self->node;
 
-    if (self->node->edges[i].standing == P2PI_BANNED) {
-        link->vt->cut(link);
+    if (node->edges[i].standing == P2PI_BANNED) {
+        node->link->vt->cut(node->link);
         return P2PI_NO_CHANGE;
     }
-    if ((kind == P2PI_SIGNED_DIGESTS || kind == P2PI_ALIGN) && p2pi_quarantine_accompanies(self, i))
+    if (limit == P2PI_UNLIMITED || (limit == P2PI_LIMITED_IF_ROBUST && node->tolerated == 0) ||
+        (limit == P2PI_PER_VECTOR && p2pi_quarantine_accompanies(self, i)))
         return P2PI_ACCEPTED;
-    if (kind == P2PI_DATA || kind == P2PI_ASK || kind == P2PI_ANSWER || kind == P2PI_SET || kind == P2PI_MEAN ||
-        (kind == P2PI_CHECK && self->node->tolerated == 0))
-        return P2PI_ACCEPTED;
-    self->of[i].connection = link->vt->origin(link);
-    if (kind != P2PI_BYE && skips_backlog(&self->of[i], self->node->now))
+    self->of[i].connection = node->link->vt->origin(node->link);
+    if (limit != P2PI_LIMITED_FINAL && skips_backlog(&self->of[i], node->now))
         return P2PI_NO_CHANGE;
     return p2pi_quarantine_unneeded(self, i) == P2PI_INVALID ? P2PI_INVALID : P2PI_ACCEPTED;
 }
 
-p2pi_change
-p2pi_quarantine_open(p2pi_quarantine *self, uint32_t sender, p2pi_packet *packet, p2pi_node_message *out)
-{
-    const p2pi_header *h = &out->header;
+/* ---- start and end of a quarantine */
 
-    out->packet = packet;
-    self->total.bytes += packet->len;
-    if (read_header(sender, packet, &out->header) != P2P_OK)
-        return blame(self, sender, &out->from);
-    out->payload = packet->bytes + packet->len - h->payload;
-    out->from = p2pi_neighbour_of(self->node, h->sender);
-    if (h->kind == P2PI_HELLO || h->kind == P2PI_ENQUIRY)
-        return out->from == P2PI_NOBODY ? P2PI_ACCEPTED : admit(self, out->from, h->kind);
-    if (out->from == P2PI_NOBODY) {
-        p2p_fail(P2P_EPROTO, "%s from a node that is not a neighbour", p2pi_kind_name(h->kind));
-        return blame(self, h->sender, &out->from);
+void
+p2pi_quarantine_expel(p2pi_quarantine *self, size_t i)
+{
+    self->of[i].penalty = self->of[i].until = 0;
+    p2pi_node_log(self->node, 1, "node %u is quarantined: %s", self->node->near.peers[i], p2p_last_error());
+}
+
+static void
+suspend(p2pi_quarantine *self, size_t i, double timeouts, const char *why)
+{
+    const double seconds = timeouts * self->node->values->round_timeout;
+
+    self->of[i].until = self->node->now + seconds;
+    p2pi_node_log(self->node, 1, "node %u is quarantined for %g s: %s", self->node->near.peers[i], seconds, why);
+}
+
+static double
+penalty_of(const p2pi_quarantine *self, size_t i)
+{
+    const double half_life = HALF_LIFE * self->node->values->round_timeout;
+
+    return self->of[i].penalty * exp2((self->of[i].failed_at - self->node->now) / half_life);
+}
+
+/* If all edges fail often, the cause is the network or this node. The last neighbour is never quarantined. */
+int
+p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
+{
+    const p2pi_node_state *node = self->node;
+    record *r = &self->of[i];
+    double others = 0;
+    int alone = 1;
+
+    r->penalty = penalty_of(self, i) + 1;
+    r->failed_at = node->now;
+    r->until = 0;
+    for (size_t k = 0; k < node->near.degree; k++) {
+        alone &= node->edges[k].standing != P2PI_LIVE;
+        others += k != i ? penalty_of(self, k) : 0;
     }
-    self->of[out->from].intake.bytes += packet->len;
-    if (!is_foreign(self->node, packet, h))
-        return admit(self, out->from, h->kind);
-    /* Before its hello, a neighbour may still end an earlier run with other settings. */
-    if (!self->node->sessions[out->from].greeted)
-        return P2PI_UNNEEDED;
-    p2p_fail(P2P_EPROTO, "%s with the fingerprint of another swarm", p2pi_kind_name(h->kind));
-    return blame(self, sender, &out->from);
+    if (alone || r->penalty <= PENALTY_MAX + OUTLIER * others / (double)(node->near.degree - 1))
+        return 0;
+    suspend(self, i, FIRST_QUARANTINE, "its link has failed again and again");
+    return 1;
+}
+
+/* If more than f neighbours stall, some of them are honest. f + 1 other neighbours must remain, live or absent. */
+static int
+can_spare_one(const p2pi_quarantine *self)
+{
+    const p2pi_node_state *node = self->node;
+    size_t suspended = 0, remaining = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        suspended += node->edges[i].standing == P2PI_BANNED && self->of[i].backoff > 0;
+        remaining += node->edges[i].standing < P2PI_GONE;
+    }
+    return suspended < node->tolerated && remaining > node->tolerated + 1;
+}
+
+int
+p2pi_quarantine_stalled(p2pi_quarantine *self, size_t i)
+{
+    record *r = &self->of[i];
+
+    if (!can_spare_one(self))
+        return 0;
+    r->backoff = fmin(fmax(2 * r->backoff, FIRST_QUARANTINE), LONGEST_QUARANTINE);
+    suspend(self, i, r->backoff,
+            "it holds up the rounds again and again; if it is only slow, increase round-timeout");
+    return 1;
+}
+
+void
+p2pi_quarantine_kept_pace(p2pi_quarantine *self, size_t i)
+{
+    self->of[i].backoff = 0;
+}
+
+/* With f > 0, a node waits for its absent neighbours, because the quarantined one could hold it back. */
+static int
+needs_all(const p2pi_node_state *node)
+{
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_takes_part(node, i) || (p2pi_doubted(node) > 0 && node->edges[i].standing == P2PI_ABSENT))
+            return 0;
+    return 1;
+}
+
+int
+p2pi_quarantine_is_over(p2pi_quarantine *self, size_t i)
+{
+    if (self->of[i].until == 0 || (self->node->now < self->of[i].until && !needs_all(self->node)))
+        return 0;
+    self->of[i].until = 0;
+    return 1;
+}
+
+void
+p2pi_quarantine_pardon(p2pi_quarantine *self, size_t i)
+{
+    self->of[i].strikes = 0;
+    self->of[i].penalty = self->of[i].until = 0;
 }

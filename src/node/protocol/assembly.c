@@ -52,7 +52,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     if (outbox == NULL || node->ignored == NULL || (self->inbox = p2pi_inbox_new(node)) == NULL ||
         (self->failure_detector = p2pi_failure_detector_new(node)) == NULL ||
         (self->quarantine = p2pi_quarantine_new(node)) == NULL ||
-        (self->flapping = p2pi_flapping_new(node)) == NULL ||
+
         (self->members = p2pi_members_new(node, outbox, &node->edges)) == NULL ||
         (self->link_state = p2pi_link_state_new(node, outbox, &node->graph)) == NULL ||
         (self->missing = p2pi_missing_new(node, outbox, p2pi_link_state_absences(self->link_state))) == NULL ||
@@ -86,6 +86,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
                                     .session = self->setup.session,
                                     .on_log = config->on_log,
                                     .user = config->user };
+    self->mode = &p2pi_synchronous_mode;
     self->given.validation = config->validation;
     self->guide = P2PI_NOBODY;
     self->run.began = self->end.asked_at = NAN;

@@ -2,7 +2,6 @@
 
 #include "node/protocol/ending.h"
 
-#include <math.h>
 #include <stdio.h>
 
 void
@@ -23,18 +22,21 @@ p2pi_changes_edge_up(p2pi_machine *self, size_t i)
     p2pi_changes_graph(self);
 }
 
-/* Without common rounds, the two ends of an edge share no state, so the neighbour needs no notice. */
 static void
 drop(p2pi_machine *self, size_t i, int tell, const char *why)
 {
-    p2pi_inbox_forget(self->inbox, i, 0);
-    if (self->pairwise != NULL)
-        p2pi_pairwise_expire(self->pairwise, i, INFINITY);
-    if (!p2pi_members_drop(self->members, i, tell && self->pairwise == NULL, why))
+    if (!self->mode->drop(self, i, tell, why))
         return;
     p2pi_engine_drop(self->engine, i);
     p2pi_link_state_spread(self->link_state, i, 0);
     p2pi_changes_graph(self);
+}
+
+static void
+suspend(p2pi_machine *self, size_t i, const char *why)
+{
+    p2pi_members_explain(self->members, i, why);
+    p2pi_members_set(self->members, i, P2PI_BANNED);
 }
 
 static void
@@ -43,45 +45,37 @@ fail_edge(p2pi_machine *self, size_t i, int tell, const char *why)
     const int counts = p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
 
     drop(self, i, tell, why);
-    if (counts && p2pi_flapping_count(self->flapping, i)) {
-        p2pi_members_explain(self->members, i, "it is quarantined: its link has failed again and again");
-        p2pi_members_set(self->members, i, P2PI_BANNED);
-    }
+    if (counts && p2pi_quarantine_edge_failed(self->quarantine, i))
+        suspend(self, i, "it is quarantined: its link has failed again and again");
 }
 
 void
 p2pi_changes_stalled(p2pi_machine *self, size_t i)
 {
-    double seconds;
-
     fail_edge(self, i, 1, p2p_last_error());
-    if (self->node.edges[i].standing != P2PI_ABSENT || (seconds = p2pi_stalls_dropped(self->stalls, i)) == 0)
-        return;
-    p2pi_flapping_suspend(self->flapping, i, seconds,
-                          "it holds up the rounds again and again; if it is only slow, increase round-timeout");
-    p2pi_members_explain(self->members, i, "it is quarantined: it holds up the rounds again and again");
-    p2pi_members_set(self->members, i, P2PI_BANNED);
+    if (self->node.edges[i].standing == P2PI_ABSENT && p2pi_stalls_dropped(self->stalls, i) &&
+        p2pi_quarantine_stalled(self->quarantine, i))
+        suspend(self, i, "it is quarantined: it holds up the rounds again and again");
 }
 
 void
 p2pi_changes_release(p2pi_machine *self)
 {
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (p2pi_flapping_is_over(self->flapping, i)) {
+        if (p2pi_quarantine_is_over(self->quarantine, i)) {
             p2pi_members_explain(self->members, i, "its quarantine has ended");
             p2pi_members_set(self->members, i, P2PI_ABSENT);
         }
 }
 
 static void
-quarantine(p2pi_machine *self, size_t i)
+expel(p2pi_machine *self, size_t i)
 {
     char why[P2PI_WHY];
 
     snprintf(why, sizeof why, "it is quarantined: %s", p2p_last_error());
-    p2pi_node_log(&self->node, 1, "node %u is quarantined: %s", self->node.near.peers[i], p2p_last_error());
+    p2pi_quarantine_expel(self->quarantine, i);
     drop(self, i, 1, why);
-    p2pi_flapping_forget(self->flapping, i);
     p2pi_members_set(self->members, i, P2PI_BANNED);
 }
 
@@ -95,7 +89,7 @@ p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change)
     if (effect == P2PI_INVALID)
         effect = p2pi_quarantine_strike(self->quarantine, i);
     if (effect == P2PI_EXPELLED)
-        quarantine(self, i);
+        expel(self, i);
     else if (effect == P2PI_UNREACHABLE)
         fail_edge(self, i, 1, "it takes no messages");
     else if (effect == P2PI_LOST || effect == P2PI_CLOSED)

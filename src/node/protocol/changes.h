@@ -10,7 +10,7 @@ p2pi_change p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change)
 void p2pi_changes_edge_up(p2pi_machine *self, size_t i);
 /** Some edge of the swarm has failed or was restored. */
 void p2pi_changes_graph(p2pi_machine *self);
-/** End the quarantines of flapping links that are over. */
+/** End the temporary quarantines that are over. */
 void p2pi_changes_release(p2pi_machine *self);
 /** If no neighbour takes part, pause the rounds or end the run. Returns 1 in both cases. */
 int p2pi_changes_alone(p2pi_machine *self);

@@ -1,19 +1,21 @@
 /*
  * The components of a node (node/core/node_state.h). Only the files of this folder connect them. Each of these files calls
- * only files further down in this list:
+ * only files further down in this list, and the operations of the mode (mode.h):
  *
- *     assembly.c   makes and destroys the components
- *     arrivals.c   passes each received packet to its component
- *     ticks.c      retries and timeouts
- *     starting.c   from the handshakes to the first round
- *     loading.c    reads the data, and makes the problem
- *     rounds.c     does the tasks of the engine
- *     pairing.c    requests and replies of methods without common rounds
- *     returning.c  restores edges, and makes the models equal again
- *     changes.c    drops edges
- *     ending.c     ends the run
- *     recording.c  collects reports, health and checkpoints
- *     requests.c   changed options, means and kept data
+ *     assembly.c          makes and destroys the components
+ *     arrivals.c          checks each received packet by the rules of its kind
+ *     message_kinds.c     has these rules, and passes each message to its component
+ *     ticks.c             retries and timeouts
+ *     starting.c          from the handshakes to the first round
+ *     loading.c           reads the data, and makes the problem
+ *     synchronous_mode.c  the operations for common rounds
+ *     rounds.c            does the tasks of the engine
+ *     pairwise_mode.c     the operations for pairwise exchanges
+ *     returning.c         restores edges, and makes the models equal again
+ *     changes.c           drops edges
+ *     ending.c            ends the run
+ *     recording.c         collects reports, health and checkpoints
+ *     requests.c          changed options, means and kept data
  */
 #ifndef P2PI_COMPONENTS_H
 #define P2PI_COMPONENTS_H
@@ -35,13 +37,13 @@
 #include "node/core/quorum.h"
 #include "node/machine.h"
 #include "node/membership/failure_detector.h"
-#include "node/membership/flapping.h"
 #include "node/membership/handshake.h"
 #include "node/membership/link_state.h"
 #include "node/membership/members.h"
 #include "node/membership/missing.h"
 #include "node/membership/quarantine.h"
 #include "node/membership/round_skip.h"
+#include "node/protocol/mode.h"
 #include "node/protocol/pairwise_exchange.h"
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
@@ -62,12 +64,12 @@ typedef struct {
 struct p2pi_machine {
     p2pi_node_state node;
     p2pi_machine_setup setup;
+    const p2pi_mode *mode; /* starting.c sets it with the engine */
     p2pi_outbox *outbox;
     p2pi_inbox *inbox;
     p2pi_handshake *handshake;
     p2pi_failure_detector *failure_detector;
     p2pi_quarantine *quarantine;
-    p2pi_flapping *flapping;
     p2pi_stalls *stalls; /* NULL: the aggregator is the mean */
     p2pi_members *members;
     p2pi_link_state *link_state;
@@ -87,7 +89,7 @@ struct p2pi_machine {
     p2pi_option_changes *option_changes;       /* NULL until an option changes */
     p2pi_means *means;                         /* NULL until the first mean */
     p2pi_engine *engine;                       /* NULL until the swarm has agreed on the constants */
-    p2pi_pairwise *pairwise;                   /* NULL unless the engine has a method without common rounds */
+    p2pi_pairwise *pairwise;                   /* NULL unless the mode is pairwise */
 
     struct { /* assembly.c, loading.c */
         p2p_problem *problem, *own_problem;

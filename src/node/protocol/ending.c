@@ -15,7 +15,7 @@ p2pi_machine_look(const p2pi_machine *self)
     return (p2pi_machine_state){
         .round = self->node.round,
         .started = self->node.phase >= P2PI_RUNNING,
-        .listens = self->pairwise != NULL,
+        .listens = self->mode->asynchronous,
         .is_byzantine = is_byzantine,
         .watches =
             self->given.role == NULL ? self->given.filter.ready != NULL : is_byzantine && self->setup.board != NULL,
@@ -116,7 +116,7 @@ p2pi_ending_ok(p2pi_machine *self, p2p_status status)
 static const char *
 why_no_bound(const p2pi_machine *self)
 {
-    if (self->pairwise != NULL)
+    if (self->mode->asynchronous)
         return "the method has no common rounds";
     if (strcmp(self->node.values->aggregator.s, "mean") != 0)
         return "the aggregator expects Byzantine nodes, which could falsify the mean gradient";
@@ -187,20 +187,6 @@ p2pi_ending_due(const p2pi_machine *self)
     return self->termination.stop >= rounds ? P2P_END_ROUNDS : P2P_END_STOPPED;
 }
 
-void
-p2pi_ending_count(p2pi_machine *self)
-{
-    if (self->pairwise == NULL || self->node.phase != P2PI_RUNNING)
-        return;
-    self->end.leaves |= p2pi_ending_has_served(self);
-    if (self->end.leaves)
-        p2pi_ending_finish(self, P2P_END_LEFT);
-    else if (!isnan(self->end.asked_at))
-        p2pi_pairwise_finish(self->pairwise, 1);
-    if (!self->end.leaves && p2pi_pairwise_count(self->pairwise))
-        p2pi_ending_finish(self, p2pi_pairwise_finished(self->pairwise));
-}
-
 /* ---- requests and byes */
 
 /* No node can be in its rounds before this node has an engine, because the last agreement needs its numbers. */
@@ -219,7 +205,7 @@ p2pi_machine_stop(p2pi_machine *self, double now)
     self->end.asked_at = now;
     if (can_end_at_once(self))
         p2pi_ending_finish(self, P2P_END_STOPPED);
-    p2pi_ending_count(self);
+    self->mode->detect_end(self);
 }
 
 /* Returns 1 if the node has waited for a neighbour for more than a second. */
@@ -237,7 +223,7 @@ p2pi_machine_leave(p2pi_machine *self, double now)
     self->end.leaves = 1;
     if (can_end_at_once(self) || is_held_up(self))
         p2pi_ending_finish(self, P2P_END_LEFT);
-    p2pi_ending_count(self);
+    self->mode->detect_end(self);
 }
 
 p2p_status
@@ -258,26 +244,16 @@ p2pi_ending_has_served(const p2pi_machine *self)
     return self->end.serves && p2pi_members_live(self->members) == 0;
 }
 
-/* A neighbour has reached the regular end of the run. */
-static void
-follow_end(p2pi_machine *self, uint32_t round)
-{
-    if (self->pairwise == NULL)
-        p2pi_termination_hear(&self->termination, round);
-    else if (p2pi_pairwise_finished(self->pairwise))
-        p2pi_ending_finish(self, p2pi_pairwise_finished(self->pairwise));
-}
-
 /* Returns 1 if the bye claims that the run of all nodes is over before its last round. */
 static int
 claims_early_end(const p2pi_machine *self, const p2pi_notice *bye, uint32_t round)
 {
     return bye->status == P2P_EDIVERGED || bye->end == P2P_END_TOLERANCE ||
-           (bye->end == P2P_END_ROUNDS && self->pairwise == NULL && round < self->node.values->rounds);
+           (bye->end == P2P_END_ROUNDS && !self->mode->asynchronous && round < self->node.values->rounds);
 }
 
 p2pi_change
-p2pi_ending_bye(p2pi_machine *self, const p2pi_node_message *message)
+p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_edge_state *edge = &self->node.edges[message->from];
     p2pi_notice bye;
@@ -298,10 +274,10 @@ p2pi_ending_bye(p2pi_machine *self, const p2pi_node_message *message)
     else if (self->node.phase < P2PI_RUNNING || (bye.status == P2P_EDIVERGED && confirmed))
         p2pi_ending_ok(self, failure_of(&bye, message->header.sender));
     else if (bye.status == P2P_OK && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
-        follow_end(self, message->header.round);
+        self->mode->follow_end(self, message->header.round);
     /* The neighbour takes part as long as its queued vectors last. */
     if (self->node.phase == P2PI_RUNNING &&
-        (self->pairwise != NULL || edge->standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, message->from)))
+        (self->mode->asynchronous || edge->standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, message->from)))
         return p2pi_because(P2PI_CLOSED, "%s", edge->why);
     return P2PI_NO_CHANGE;
 }

@@ -14,10 +14,8 @@ void p2pi_ending_fold(p2pi_machine *self, size_t i, const p2pi_queued *vector);
 void p2pi_ending_vote(p2pi_machine *self);
 /** Between two rounds: the reason why the swarm has no further round, or P2P_END_NONE. */
 p2p_end p2pi_ending_due(const p2pi_machine *self);
-/** Without common rounds: advance the termination detection, which may end the run. */
-void p2pi_ending_count(p2pi_machine *self);
 /** Process a BYE. */
-p2pi_change p2pi_ending_bye(p2pi_machine *self, const p2pi_node_message *message);
+p2pi_change p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message);
 /** Make the component for optimality checks, or log why the tolerance cannot be checked. P2P_ENOMEM. */
 p2p_status p2pi_ending_prepare(p2pi_machine *self);
 /** Returns 1 if the node stays only for its neighbours (p2p_node_serve), and none of them takes part. */

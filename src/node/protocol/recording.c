@@ -33,7 +33,7 @@ p2pi_recording_report(p2pi_machine *self)
         .round = self->node.round,
         .x = p2pi_recording_point(self),
         .personal = p2pi_engine_personal(self->engine),
-        .vectors_sent = self->pairwise ? p2pi_pairwise_vectors(self->pairwise) : (uint64_t)llround(counts.vectors),
+        .vectors_sent = self->mode->vectors_sent(self),
         .bits_sent = counts.bits - 8 * traffic.saved,
         .absences = p2pi_absences_list(p2pi_link_state_absences(self->link_state), &self->node),
         .absence_count = p2pi_link_state_absences(self->link_state)->count,
@@ -203,9 +203,9 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
 {
     copies c;
 
-    if (self->pairwise != NULL || isnan(self->run.began) || self->node.round == 0)
+    if (self->mode->asynchronous || isnan(self->run.began) || self->node.round == 0)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: %s",
-                        self->pairwise != NULL ? "the method has no common rounds" : "no round is complete");
+                        self->mode->asynchronous ? "the method has no common rounds" : "no round is complete");
     if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.kinship)) == NULL)

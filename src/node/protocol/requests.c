@@ -16,7 +16,7 @@ need_overrides(p2pi_machine *self)
 {
     if (self->option_changes == NULL)
         self->option_changes =
-            p2pi_option_changes_new(&self->node, self->outbox, self->pairwise != NULL, set_option, self);
+            p2pi_option_changes_new(&self->node, self->outbox, self->mode->asynchronous, set_option, self);
     return self->option_changes != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }
 
@@ -49,16 +49,6 @@ p2pi_machine_mean(p2pi_machine *self, double *values, size_t count)
     return p2pi_means_get(self->means, 0, values, count);
 }
 
-/* Nodes that wait for the same gradient have the same position. */
-static uint64_t
-position_of(const p2pi_machine *self)
-{
-    if (self->pairwise != NULL)
-        return 1;
-    return ((uint64_t)self->node.round << 32) + 1 + (self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0) +
-           (self->run.activity == P2PI_LISTENING);
-}
-
 p2p_status
 p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
 {
@@ -66,7 +56,7 @@ p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
 
     if (need_means(self) != P2P_OK)
         return P2P_ENOMEM;
-    st = p2pi_means_get(self->means, position_of(self), values, count);
+    st = p2pi_means_get(self->means, self->mode->position(self), values, count);
     p2pi_means_send(self->means, mean_pause);
     return st;
 }
@@ -93,7 +83,7 @@ p2pi_machine_kept(const p2pi_machine *self, void *bytes, size_t capacity)
 int
 p2pi_requests_blocked(const p2pi_machine *self)
 {
-    return self->means != NULL && p2pi_means_blocks(self->means, position_of(self));
+    return self->means != NULL && p2pi_means_blocks(self->means, self->mode->position(self));
 }
 
 void
@@ -125,13 +115,13 @@ p2pi_requests_tick(p2pi_machine *self, int due)
     if (due)
         p2pi_means_tick(self->means);
     if (!p2pi_requests_blocked(self))
-        p2pi_means_abstain(self->means, position_of(self));
+        p2pi_means_abstain(self->means, self->mode->position(self));
     p2pi_means_send(self->means, mean_pause);
 }
 
 /* A message that cannot be used yet, or for which there is no memory, counts as lost. It will be repeated. */
 p2pi_change
-p2pi_requests_take(p2pi_machine *self, const p2pi_node_message *message)
+p2pi_requests_take(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_header *h = &message->header;
     p2p_status st = P2P_OK;
@@ -140,10 +130,7 @@ p2pi_requests_take(p2pi_machine *self, const p2pi_node_message *message)
         st = p2pi_means_take(self->means, message);
     if (h->kind == P2PI_SET && self->engine != NULL && need_overrides(self) == P2P_OK)
         st = p2pi_option_changes_read(self->option_changes, message->from, h->round, message->payload, h->payload);
-    if (st == P2P_EPROTO)
-        return P2PI_INVALID;
-    return self->pairwise != NULL || p2pi_quarantine_accompanies(self->quarantine, message->from) ? P2PI_NO_CHANGE
-                                                                                                  : P2PI_UNNEEDED;
+    return st == P2P_EPROTO ? P2PI_INVALID : P2PI_NO_CHANGE;
 }
 
 p2p_status

@@ -11,7 +11,7 @@ void p2pi_requests_repeat(p2pi_machine *self, size_t i);
 /** Time has passed during the rounds. due: it is a regular tick. */
 void p2pi_requests_tick(p2pi_machine *self, int due);
 /** Process a SET or a MEAN. */
-p2pi_change p2pi_requests_take(p2pi_machine *self, const p2pi_node_message *message);
+p2pi_change p2pi_requests_take(p2pi_machine *self, p2pi_node_message *message);
 /** Restore the changed options of a checkpoint. */
 p2p_status p2pi_requests_resume(p2pi_machine *self, const uint8_t *table, size_t len);
 /** Returns 1 if the program waits for contributions in p2p_node_wait_mean. */

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
-#include "node/protocol/pairing.h"
+#include "node/protocol/pairwise_mode.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
@@ -26,11 +26,10 @@ stopwatch(const p2pi_machine *self)
     return self->gauges != NULL ? p2pi_clock() - p2pi_engine_counts(self->engine).computing : 0;
 }
 
-/* The engine encodes the long messages of the next hop directly into packets. */
-static void
-provide_buffers(p2pi_machine *self)
+void
+p2pi_rounds_provide_buffers(p2pi_machine *self)
 {
-    if (self->pairwise == NULL && self->node.phase == P2PI_RUNNING)
+    if (self->node.phase == P2PI_RUNNING)
         p2pi_engine_place(self->engine, p2pi_outbox_buffer, self->outbox);
 }
 
@@ -48,8 +47,6 @@ open_edge(p2pi_machine *self, size_t i, int joining)
     p2pi_engine_drop(self->engine, i);
     if (self->node.edges[i].standing == P2PI_ABSENT)
         p2pi_members_explain(self->members, i, "not yet joined");
-    if (self->pairwise == NULL && p2pi_handshake_met(self->handshake, i))
-        p2pi_members_invite(self->members, i);
 }
 
 /* The edge is dropped like one that fails, so that the other nodes learn of it. */
@@ -99,14 +96,8 @@ p2pi_rounds_start(p2pi_machine *self, int joining)
         p2pi_absences_join(p2pi_link_state_absences(self->link_state), node);
     if (self->stalls != NULL)
         p2pi_stalls_start(self->stalls);
-    provide_buffers(self);
     open_edges(self, joining);
-    if (self->pairwise != NULL) {
-        for (size_t i = 0; i < node->near.degree; i++)
-            p2pi_pairing_rejoin(self, i);
-        p2pi_pairwise_announce(self->pairwise);
-        p2pi_ending_count(self);
-    }
+    self->mode->start(self, joining);
     p2pi_health_record_round(self->health_record);
 }
 
@@ -127,7 +118,7 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
         p2pi_optimality_send(self->optimality, self->run.hops);
     if ((st = p2pi_outbox_vector(self->outbox, task, &header)) == P2P_OK)
         st = p2pi_signed_digests_sent(self->signed_digests, &header, task);
-    if (p2pi_has_own_loop(self)) /* see watch_sends in ticks.c */
+    if (p2pi_has_own_loop(self)) /* see watch_sends in synchronous_mode.c */
         return st;
     for (size_t i; st == P2P_OK && (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
         p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
@@ -237,7 +228,7 @@ static void
 abandon_round(p2pi_machine *self)
 {
     p2pi_inbox_close(self->inbox);
-    provide_buffers(self);
+    p2pi_rounds_provide_buffers(self);
     self->run.activity = P2PI_BETWEEN;
 }
 
@@ -263,7 +254,7 @@ close_hop(p2pi_machine *self)
         if (p2pi_takes_part(&self->node, i) && p2pi_engine_refused(self->engine, i))
             p2pi_changes_apply(self, i, p2pi_because(P2PI_INVALID, "%s", why));
     log_warning(self, 1);
-    provide_buffers(self);
+    p2pi_rounds_provide_buffers(self);
 }
 
 /* ---- rounds */
@@ -291,11 +282,7 @@ close_round(p2pi_machine *self)
         p2pi_option_changes_count(self->option_changes);
     log_warning(self, 1);
     reports = p2pi_health_record_round(self->health_record);
-    if (self->pairwise == NULL) {
-        p2pi_failure_detector_round(self->failure_detector);
-        p2pi_ending_vote(self);
-    } else
-        self->run.waits_since = self->node.now;
+    self->mode->complete(self);
     if (reports && p2pi_ending_due(self) == P2P_END_NONE)
         p2pi_recording_report(self);
     if (p2pi_link_state_review(self->link_state))
@@ -316,7 +303,7 @@ do_task(p2pi_machine *self, const p2pi_task *task)
     else if (task->kind == P2PI_TASK_NONE)
         close_round(self);
     else if (task->kind == P2PI_TASK_MEET)
-        p2pi_pairing_request(self, task->message.bytes, task->message.len);
+        p2pi_pairwise_mode_request(self, task->message.bytes, task->message.len);
     else if (task->kind == P2PI_TASK_GRADIENT) {
         self->run.point = task->x;
         self->run.draw = task->draw;
@@ -342,40 +329,14 @@ compute(p2pi_machine *self)
     } while (p2pi_ending_ok(self, st) && (task.kind == P2PI_TASK_SEND || task.kind == P2PI_TASK_MEET));
 }
 
-/* Returns 1 if a common round can begin. It is called again when the states of rejoining neighbours have arrived. */
-static int
-prepare_round(p2pi_machine *self)
-{
-    const p2p_end end = p2pi_ending_due(self);
-
-    self->run.activity = P2PI_BETWEEN;
-    if (end != P2P_END_NONE || self->end.leaves) {
-        p2pi_ending_finish(self, end != P2P_END_NONE ? end : P2P_END_LEFT);
-        return 0;
-    }
-    p2pi_returning_round(self);
-    if (p2pi_returning_waits(self)) {
-        self->run.activity = P2PI_RESTORING;
-        return 0;
-    }
-    if (p2pi_ending_has_served(self)) {
-        p2pi_ending_finish(self, P2P_END_LEFT);
-        return 0;
-    }
-    p2pi_outbox_vote(self->outbox, self->termination.calm, self->termination.stop, 0);
-    return !p2pi_changes_alone(self);
-}
-
 static void
 begin_round(p2pi_machine *self)
 {
     p2pi_model_transfer_serve(self->model_transfer, p2pi_engine_iterate(self->engine)); /* the deferred requests */
-    if (!(self->pairwise != NULL ? p2pi_pairing_continues(self) : prepare_round(self)))
+    if (!self->mode->prepare(self))
         return;
     self->run.activity = P2PI_COMPUTING;
     self->run.hops = 0;
-    if (self->pairwise != NULL)
-        p2pi_requests_send(self);
     if (self->option_changes != NULL)
         p2pi_option_changes_apply(self->option_changes);
     p2pi_engine_round(self->engine, self->node.round);
@@ -396,7 +357,7 @@ p2pi_machine_ready(const p2pi_machine *self)
     case P2PI_RESTORING:
         return !p2pi_returning_waits(self);
     default:
-        return self->pairwise != NULL ? p2pi_pairwise_ready(self->pairwise) : !p2pi_members_paused(self->members);
+        return self->mode->ready(self);
     }
 }
 
@@ -415,7 +376,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
         close_hop(self);
     if (self->run.activity == P2PI_COMPUTING) {
         compute(self);
-        if (self->setup.separate || self->pairwise != NULL)
+        if (self->setup.separate || self->mode->asynchronous)
             return;
     }
     if (self->run.activity < P2PI_COMPUTING)

@@ -148,6 +148,7 @@ fit_components(p2pi_machine *self)
     if ((traits->meets && (self->pairwise = p2pi_pairwise_new(&self->node, self->outbox)) == NULL) ||
         (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL))
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    self->mode = traits->meets ? &p2pi_pairwise_mode : &p2pi_synchronous_mode;
     return p2pi_outbox_reserve(self->outbox, traits->messages);
 }
 
@@ -158,6 +159,7 @@ p2pi_starting_discard_engine(p2pi_machine *self)
     p2pi_model_sync_clear(self->model_sync);
     self->model_sync = NULL;
     self->pairwise = NULL;
+    self->mode = &p2pi_synchronous_mode;
 }
 
 /* constants: numbers of phase 0 of the agreement. *out points to `compressor`. */
@@ -344,24 +346,6 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
     return st;
 }
 
-/*
- * The models of roots differ until all their edges are restored. Each end offers a round after the later one of the two
- * nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same round.
- * With other methods it begins in the round of its model, so that the next node that joins sees the age of this model.
- * Without common rounds, every node does so. From round 0, its large steps would pull all nodes to its own optimum.
- */
-static void
-choose_first_round(p2pi_machine *self)
-{
-    const uint32_t round = p2pi_model_transfer_round(self->model_transfer),
-                   last = (uint32_t)self->node.values->rounds - 1;
-
-    if (self->pairwise != NULL)
-        self->node.round = MAX(self->node.round, MIN(round, last));
-    else if (p2pi_has_own_loop(self) && round >= self->node.round && round < last)
-        self->node.round = round + (p2pi_engine_traits_of(self->engine)->repeats != 0);
-}
-
 static p2p_status
 begin(p2pi_machine *self, int joining)
 {
@@ -379,7 +363,7 @@ begin(p2pi_machine *self, int joining)
     if (st != P2P_OK || (round > 0 && (st = load_checkpoint(self, round, joining)) != P2P_OK))
         return st;
     if (joining) {
-        choose_first_round(self);
+        self->node.round = self->mode->first_round(self, p2pi_model_transfer_round(self->model_transfer));
         p2pi_termination_start(&self->termination);
         p2pi_optimality_reset(self->optimality);
     }
@@ -467,7 +451,7 @@ leave_opening(p2pi_machine *self)
     return p2pi_handshake_complete(self->handshake) ? open_agreement(self) : P2P_OK;
 }
 
-/* Neighbours reconnect at different times. A program waits a second for all of them (see choose_first_round). */
+/* Neighbours reconnect at different times. A program waits a second for all of them (first_round in synchronous_mode.c). */
 static int
 awaits_handshakes(const p2pi_machine *self)
 {
@@ -519,4 +503,11 @@ p2pi_starting_behind(p2pi_machine *self, size_t i)
 {
     self->behind = 1;
     p2pi_handshake_greet_again(self->handshake, i);
+}
+
+void
+p2pi_starting_refused(p2pi_machine *self, size_t i, int running, const char *why)
+{
+    p2pi_members_explain(self->members, i, why);
+    p2pi_ending_ok(self, p2pi_handshake_refused(self->handshake, i, running));
 }

@@ -19,5 +19,7 @@ void p2pi_starting_reply(p2pi_machine *self, size_t i);
 void p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome);
 /** A neighbour is in its rounds without this node: ask it for the results of the agreement. */
 void p2pi_starting_behind(p2pi_machine *self, size_t i);
+/** A neighbour refuses this node, which may end the run. running: the neighbour is in its rounds. */
+void p2pi_starting_refused(p2pi_machine *self, size_t i, int running, const char *why);
 
 #endif

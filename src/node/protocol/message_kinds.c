@@ -1,0 +1,332 @@
+#include "node/protocol/message_kinds.h"
+
+#include "base/fail.h"
+#include "node/protocol/changes.h"
+#include "node/protocol/ending.h"
+#include "node/protocol/pairwise_mode.h"
+#include "node/protocol/requests.h"
+#include "node/protocol/returning.h"
+#include "node/protocol/rounds.h"
+#include "node/protocol/starting.h"
+
+/* ---- handshakes */
+
+static void
+after_greeting(p2pi_machine *self, size_t i)
+{
+    const int was_running = self->node.phase == P2PI_RUNNING;
+
+    p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
+    p2pi_starting_advance(self, 0);
+    if (was_running && p2pi_handshake_met(self->handshake, i))
+        self->mode->restore(self, i);
+}
+
+static void
+accept_hello(p2pi_machine *self, const p2pi_node_message *message)
+{
+    const size_t i = message->from;
+    const int restarted = message->header.session != self->node.sessions[i].number;
+
+    if (restarted) {
+        if (p2pi_takes_part(&self->node, i))
+            p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "it was started again"));
+        p2pi_inbox_forget(self->inbox, i, 1);
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_STARTED);
+    }
+    p2pi_members_greeted(self->members, i, restarted);
+    p2pi_handshake_accept(self->handshake, message, p2pi_start_values_results(self->start_values));
+    after_greeting(self, i);
+}
+
+static p2pi_change
+take_hello(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2p_status st = p2pi_handshake_check(self->handshake, message);
+
+    if (st == P2P_OK)
+        accept_hello(self, message);
+    else if (st == P2P_EREFUSED) {
+        if (message->from != P2PI_NOBODY)
+            p2pi_members_explain(self->members, message->from, p2p_last_error());
+        p2pi_health_record_refusal(self->health_record, message->header.sender, p2p_last_error());
+    } else if (message->from == P2PI_NOBODY)
+        p2pi_quarantine_stranger(self->quarantine, message->header.sender);
+    else
+        return P2PI_INVALID;
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+take_welcome(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_welcome welcome;
+    const p2pi_change change = p2pi_handshake_welcome(self->handshake, message, &welcome);
+
+    if (change == P2PI_ACCEPTED) {
+        p2pi_starting_welcome(self, message->from, &welcome);
+        after_greeting(self, message->from);
+    }
+    return change;
+}
+
+static p2pi_change
+take_refusal(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_notice notice;
+
+    if (p2pi_notice_read(message->payload, message->header.payload, &notice) != P2P_OK)
+        return P2PI_INVALID;
+    if (notice.session == self->node.session && !self->node.sessions[message->from].welcomed)
+        p2pi_starting_refused(self, message->from, notice.end, notice.reason);
+    return P2PI_NO_CHANGE;
+}
+
+/* ---- the agreement before the rounds */
+
+/* Before the rounds, the swarm needs every node. Two different results then end it. */
+static p2pi_change
+take_columns(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = self->column_statistics != NULL
+                                   ? p2pi_column_statistics_take(self->column_statistics, message)
+                                   : P2PI_NO_CHANGE;
+
+    if (change == P2PI_EXPELLED && self->node.phase < P2PI_RUNNING) {
+        p2pi_ending_ok(self, p2pi_fail_context(P2P_EREFUSED, "node %u refuses node %u", self->node.rank,
+                                               message->header.sender));
+        return P2PI_NO_CHANGE;
+    }
+    if (change < P2PI_INVALID)
+        p2pi_starting_advance(self, 0);
+    return change;
+}
+
+static p2pi_change
+take_numbers(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_start_values_take(self->start_values, message);
+
+    if (change != P2PI_INVALID)
+        p2pi_starting_advance(self, change == P2PI_ACCEPTED);
+    return change;
+}
+
+static p2pi_change
+serve_model(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_model_transfer_note_request(self->model_transfer, message);
+    p2pi_starting_reply(self, message->from);
+    return P2PI_NO_CHANGE;
+}
+
+/* After an empty MODEL, the next WANT waits for a tick. */
+static p2pi_change
+take_model(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_model_transfer_take(self->model_transfer, message);
+
+    if (change != P2PI_INVALID && message->header.payload > 0)
+        p2pi_starting_advance(self, 0);
+    return change;
+}
+
+/* ---- rounds */
+
+static p2pi_change
+take_vector(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_change change = p2pi_inbox_check(self->inbox, message);
+
+    if (change != P2PI_ACCEPTED ||
+        (change = p2pi_signed_digests_received(self->signed_digests, message)) != P2PI_ACCEPTED)
+        return change;
+    p2pi_quarantine_good(self->quarantine, message->from);
+    p2pi_inbox_push(self->inbox, message);
+    return p2pi_rounds_deliver(self, message->from);
+}
+
+static p2pi_change
+take_digests(p2pi_machine *self, p2pi_node_message *message)
+{
+    size_t unneeded, i;
+
+    p2pi_changes_apply(self, message->from, p2pi_signed_digests_take(self->signed_digests, message, &unneeded));
+    while (unneeded-- > 0)
+        p2pi_changes_apply(self, message->from, P2PI_UNNEEDED);
+    while ((i = p2pi_signed_digests_exposed(self->signed_digests)) != P2PI_NOBODY)
+        p2pi_changes_apply(self, i, P2PI_EXPELLED);
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+take_sync(p2pi_machine *self, p2pi_node_message *message)
+{
+    return p2pi_model_sync_take(self->model_sync, message);
+}
+
+static p2pi_change
+take_check(p2pi_machine *self, p2pi_node_message *message)
+{
+    return self->optimality != NULL ? p2pi_optimality_take(self->optimality, message) : P2PI_NO_CHANGE;
+}
+
+/* Before its rounds, a node may not know its mode yet. */
+static p2pi_change
+reject_exchange(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (self->node.phase != P2PI_RUNNING)
+        return p2pi_pairwise_mode_decline(self, message);
+    return p2pi_because(P2PI_INVALID, "%s in a swarm that has common rounds", p2pi_kind_name(message->header.kind));
+}
+
+/* With common rounds, changed options and means are unneeded unless they accompany a vector. */
+static p2pi_change
+take_paced(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (p2pi_requests_take(self, message) == P2PI_INVALID)
+        return P2PI_INVALID;
+    return p2pi_quarantine_accompanies(self->quarantine, message->from) ? P2PI_NO_CHANGE : P2PI_UNNEEDED;
+}
+
+/* ---- membership */
+
+static p2pi_change
+take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
+{
+    self->node.waiting = p2pi_failure_detector_waiter(self->failure_detector, message->from, message->header.slot);
+    p2pi_round_skip_note(self->round_skip, message);
+    if (self->stalls != NULL)
+        p2pi_stalls_take(self->stalls, message);
+    return self->node.edges[message->from].standing == P2PI_AWAITED ? p2pi_members_overdue(self->members, message)
+                                                                    : p2pi_inbox_alive(self->inbox, message);
+}
+
+/* A program that waits for the state of one neighbour can restore more edges in that round, so the models stay equal. */
+static int
+has_begun_round(const p2pi_machine *self)
+{
+    return self->run.activity > (p2pi_has_own_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
+}
+
+static p2pi_change
+take_notice(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_members_check(self->members, message);
+
+    if (change != P2PI_ACCEPTED && change != P2PI_CLOSED)
+        return change;
+    p2pi_changes_apply(self, message->from, change);
+    if (message->header.kind == P2PI_LATE)
+        p2pi_round_skip_note(self->round_skip, message);
+    if (self->node.phase == P2PI_RUNNING &&
+        (message->header.kind == P2PI_OFFER || p2pi_round_skip_can_reach(self->round_skip, message->from)))
+        p2pi_members_negotiate(self->members, message, has_begun_round(self));
+    else if (self->node.phase < P2PI_JOINING)
+        p2pi_starting_behind(self, message->from);
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+take_state(p2pi_machine *self, p2pi_node_message *message)
+{
+    const int follows = self->engine != NULL && p2pi_engine_traits_of(self->engine)->repeats;
+    const p2pi_change change = p2pi_inbox_keep_state(self->inbox, message, follows);
+
+    if (change == P2PI_ACCEPTED)
+        p2pi_returning_state(self, message->from);
+    return change;
+}
+
+static p2pi_change
+take_skip(p2pi_machine *self, p2pi_node_message *message)
+{
+    return p2pi_round_skip_take(self->round_skip, message);
+}
+
+static p2pi_change
+take_edge(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_link_state_take(self->link_state, message);
+
+    if (change == P2PI_ACCEPTED)
+        p2pi_changes_graph(self);
+    return change;
+}
+
+/* Without common rounds, an update is the first message of a neighbour that has joined. */
+static p2pi_change
+take_first_edge(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = take_edge(self, message);
+
+    p2pi_requests_repeat(self, message->from);
+    return change;
+}
+
+static p2pi_change
+take_missing(p2pi_machine *self, p2pi_node_message *message)
+{
+    return p2pi_missing_take(self->missing, message);
+}
+
+/* ---- other messages */
+
+static p2pi_change
+take_enquiry(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (p2pi_health_record_enquiry(self->health_record, &message->header))
+        p2pi_machine_stop(self, self->node.now);
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+ignore(p2pi_machine *self, p2pi_node_message *message)
+{
+    (void)self, (void)message;
+    return P2PI_NO_CHANGE;
+}
+
+/* ---- the table */
+
+enum {
+    AGREEING = 1 << P2PI_AGREEING,
+    RUNNING = 1 << P2PI_RUNNING,
+    STARTING = AGREEING | 1 << P2PI_JOINING,
+    OPENED = STARTING | RUNNING,
+    ALWAYS = OPENED | 1 << P2PI_OPENING
+};
+
+/* Sender, rate limit, phases, and the handlers of the synchronous and the pairwise mode. */
+const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
+    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello } },
+    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_welcome } },
+    [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal } },
+    [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_columns, take_columns } },
+    [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers, take_numbers } },
+    [P2PI_AGREED] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING, { take_numbers, take_numbers } },
+    [P2PI_PROPOSE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers, take_numbers } },
+    [P2PI_WANT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { serve_model, serve_model } },
+    [P2PI_MODEL] = { P2PI_FROM_SESSION, P2PI_LIMITED, STARTING, { take_model, take_model } },
+
+    [P2PI_DATA] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, OPENED, { take_vector, ignore } },
+    [P2PI_SIGNED_DIGESTS] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_digests, ignore } },
+    [P2PI_ALIGN] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_sync, ignore } },
+    [P2PI_CHECK] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_check, ignore } },
+    [P2PI_ASK] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
+    [P2PI_ANSWER] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
+    [P2PI_SET] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
+    [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
+
+    [P2PI_ALIVE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_heartbeat, p2pi_pairwise_mode_take } },
+    [P2PI_LATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_notice, ignore } },
+    [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_notice, ignore } },
+    [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_state, ignore } },
+    [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_skip, ignore } },
+    [P2PI_EDGE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_edge, take_first_edge } },
+    [P2PI_MISSING] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_missing, take_missing } },
+    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS, { p2pi_ending_bye, p2pi_ending_bye } },
+
+    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_enquiry, take_enquiry } },
+    [P2PI_ACCOUNT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { ignore, ignore } },
+};

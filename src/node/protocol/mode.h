@@ -1,0 +1,50 @@
+/*
+ * The operations in which the two modes of a node differ. In the synchronous mode, all nodes have common rounds. In the
+ * pairwise mode, each node has its own rounds, and exchanges its iterate with one neighbour at a time.
+ *
+ * The method decides the mode. A node is synchronous while it has no engine.
+ */
+#ifndef P2PI_MODE_H
+#define P2PI_MODE_H
+
+#include "node/machine.h"
+
+typedef struct {
+    int asynchronous; /* 1: the nodes have no common rounds. Else 0 */
+
+    /** Returns the round at which the node joins a running swarm. model: the round of the model that it has copied. */
+    uint32_t (*first_round)(const p2pi_machine *self, uint32_t model);
+    /** The rounds begin, and the edges have their first standing. joining: the swarm is in its rounds already. */
+    void (*start)(p2pi_machine *self, int joining);
+
+    /** Between two rounds: returns 1 if `prepare` has work. */
+    int (*ready)(const p2pi_machine *self);
+    /** Do the work before a round. Returns 1 if the round can begin. */
+    int (*prepare)(p2pi_machine *self);
+    /** A round is complete. */
+    void (*complete)(p2pi_machine *self);
+
+    /** Time of the next tick. */
+    double (*due)(const p2pi_machine *self);
+    /** Handle the timeouts during the rounds. */
+    void (*tick)(p2pi_machine *self);
+
+    /** Take an edge down, as p2pi_members_drop does, and discard its pending messages. */
+    int (*drop)(p2pi_machine *self, size_t i, int tell, const char *why);
+    /** Begin to restore an edge if it is down. Its handshake must be complete. */
+    void (*restore)(p2pi_machine *self, size_t i);
+
+    /** After each message and request: advance the termination detection, which may end the run. */
+    void (*detect_end)(p2pi_machine *self);
+    /** A neighbour has reached the regular end of the run, after this round. */
+    void (*follow_end)(p2pi_machine *self, uint32_t round);
+
+    /** The position of a blocking mean (node/agreement/means.h). */
+    uint64_t (*position)(const p2pi_machine *self);
+    /** Number of vectors that the node has sent. */
+    uint64_t (*vectors_sent)(const p2pi_machine *self);
+} p2pi_mode;
+
+extern const p2pi_mode p2pi_synchronous_mode, p2pi_pairwise_mode;
+
+#endif

@@ -1,0 +1,281 @@
+/* The mode (mode.h) in which all nodes have common rounds. */
+#include "node/protocol/changes.h"
+#include "node/protocol/ending.h"
+#include "node/protocol/requests.h"
+#include "node/protocol/returning.h"
+#include "node/protocol/rounds.h"
+
+#include <math.h>
+
+/* ---- edges */
+
+static int
+drop(p2pi_machine *self, size_t i, int tell, const char *why)
+{
+    p2pi_inbox_forget(self->inbox, i, 0);
+    return p2pi_members_drop(self->members, i, tell, why);
+}
+
+static void
+restore(p2pi_machine *self, size_t i)
+{
+    p2pi_members_invite(self->members, i);
+}
+
+/* ---- rounds */
+
+/*
+ * The models of roots differ until all their edges are restored. Each end offers a round after the later one of the two
+ * nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same round.
+ * With other methods it begins in the round of its model, so that the next node that joins sees the age of this model.
+ */
+static uint32_t
+first_round(const p2pi_machine *self, uint32_t model)
+{
+    const uint32_t last = (uint32_t)self->node.values->rounds - 1;
+
+    if (!p2pi_has_own_loop(self) || model < self->node.round || model >= last)
+        return self->node.round;
+    return model + (p2pi_engine_traits_of(self->engine)->repeats != 0);
+}
+
+static void
+start(p2pi_machine *self, int joining)
+{
+    p2pi_rounds_provide_buffers(self);
+    for (size_t i = 0; joining && i < self->node.near.degree; i++)
+        if (p2pi_handshake_met(self->handshake, i))
+            restore(self, i);
+}
+
+static int
+ready(const p2pi_machine *self)
+{
+    return !p2pi_members_paused(self->members);
+}
+
+/* This is called again when the states of rejoining neighbours have arrived. */
+static int
+prepare(p2pi_machine *self)
+{
+    const p2p_end end = p2pi_ending_due(self);
+
+    self->run.activity = P2PI_BETWEEN;
+    if (end != P2P_END_NONE || self->end.leaves) {
+        p2pi_ending_finish(self, end != P2P_END_NONE ? end : P2P_END_LEFT);
+        return 0;
+    }
+    p2pi_returning_round(self);
+    if (p2pi_returning_waits(self)) {
+        self->run.activity = P2PI_RESTORING;
+        return 0;
+    }
+    if (p2pi_ending_has_served(self)) {
+        p2pi_ending_finish(self, P2P_END_LEFT);
+        return 0;
+    }
+    p2pi_outbox_vote(self->outbox, self->termination.calm, self->termination.stop, 0);
+    return !p2pi_changes_alone(self);
+}
+
+static void
+complete(p2pi_machine *self)
+{
+    p2pi_failure_detector_round(self->failure_detector);
+    p2pi_ending_vote(self);
+}
+
+/* ---- ticks */
+
+static double
+due(const p2pi_machine *self)
+{
+    return self->clock.due;
+}
+
+static int
+is_awaited(const p2pi_machine *self, size_t i)
+{
+    return self->node.edges[i].standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, i);
+}
+
+/* Returns 1 if the round or a blocking mean waits for the neighbour. */
+static int
+is_missing(const p2pi_machine *self, size_t i)
+{
+    return is_awaited(self, i) || (p2pi_requests_blocked(self) && p2pi_means_lacks(self->means, i));
+}
+
+static size_t
+count_missing(const p2pi_machine *self)
+{
+    size_t missing = 0;
+
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        missing += (size_t)is_missing(self, i);
+    return missing;
+}
+
+/* The slot is the length of the queue that waits for the receiver. */
+static void
+send_sign_of_life(p2pi_machine *self, size_t i)
+{
+    p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_ALIVE, self->node.round, 0);
+
+    h.slot = (uint16_t)(is_missing(self, i) ? 1 + self->node.waiting : 0);
+    if (self->stalls != NULL)
+        p2pi_stalls_describe(self->stalls, &h);
+    p2pi_outbox_send(self->outbox, i, p2pi_outbox_packet(self->outbox, &h, NULL));
+}
+
+/* Nodes begin at different times, and the first rounds have no measured timeouts. A queue may be in later rounds. */
+static double
+lag_timeout(const p2pi_machine *self, int lags)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (node->waiting == 0 && node->round - self->resumed.round <= node->layout->figures.diameter)
+        return fmax(node->values->round_timeout, node->values->round_timeout_most);
+    return lags ? p2pi_failure_detector_confirmed(self->failure_detector) : node->values->round_timeout;
+}
+
+/* At most f neighbours could keep a node that rejoins in old rounds, until the other nodes quarantine it. */
+static p2pi_change
+judge_lag(p2pi_machine *self, size_t i)
+{
+    if (p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+        return P2PI_LOST;
+    if (p2pi_members_live(self->members) <= p2pi_doubted(&self->node) && p2pi_round_skip_is_awaited(self->round_skip))
+        return p2pi_because(P2PI_LOST, "more neighbours wait for this node");
+    return p2pi_stalls_lags(self->stalls, i);
+}
+
+static void
+limit_wait(p2pi_machine *self, size_t missing)
+{
+    const int lags = missing > 0 && missing <= p2pi_doubted(&self->node);
+
+    p2pi_stalls_tick(self->stalls, self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0, missing > 0,
+                     lag_timeout(self, lags));
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_takes_part(&self->node, i) && !p2pi_stalls_has_debt(self->stalls, i))
+            p2pi_quarantine_kept_pace(self->quarantine, i);
+    for (size_t i = 0; lags && i < self->node.near.degree; i++) {
+        const p2pi_change change = is_missing(self, i) ? judge_lag(self, i) : P2PI_NO_CHANGE;
+
+        if (change == P2PI_LOST)
+            p2pi_changes_stalled(self, i);
+        else
+            p2pi_changes_apply(self, i, change);
+    }
+}
+
+static int
+mean_is_overdue(const p2pi_machine *self)
+{
+    return self->means != NULL && p2pi_means_is_overdue(self->means);
+}
+
+/*
+ * A blocking mean waits for all nodes in reach, and stops the rounds of all nodes. No node then gets to the hop in which
+ * it would miss a neighbour, or to the round in which it would restore an edge that the other nodes assume to be up.
+ */
+static void
+watch_mean(p2pi_machine *self)
+{
+    if (mean_is_overdue(self) && p2pi_link_state_correct(self->link_state))
+        p2pi_changes_graph(self);
+    for (size_t i = 0; i < self->node.near.degree && (p2pi_requests_blocked(self) || mean_is_overdue(self)); i++)
+        if (p2pi_takes_part(&self->node, i) && self->node.edges[i].leaving)
+            p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "%s", self->node.edges[i].why));
+        else if (p2pi_takes_part(&self->node, i) &&
+                 p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+            p2pi_changes_apply(self, i, P2PI_LOST);
+}
+
+/* A program that leaves closes its sockets at once. A failed send counts only at a tick, so that its bye is read first. */
+static void
+watch_sends(p2pi_machine *self)
+{
+    for (size_t i; (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
+        if (p2pi_inbox_waits(self->inbox, i))
+            p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
+}
+
+/* A node that sends no vectors, because it waits for a neighbour or for a gradient, sends signs of life. */
+static void
+tick(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const int speaks = node->now - self->clock.alive_at >= node->values->round_timeout / 16;
+    const int idle = speaks && node->now - self->run.waits_since > node->values->round_timeout / 8;
+    const int reports_round = p2pi_doubted(node) > 0 ? speaks : idle; /* for stalls.h */
+
+    if (self->stalls != NULL)
+        limit_wait(self, count_missing(self));
+    if (speaks)
+        self->clock.alive_at = node->now;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (is_awaited(self, i) && p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+            p2pi_changes_apply(self, i, P2PI_LOST);
+        else if (p2pi_takes_part(node, i) ? idle : reports_round && node->edges[i].restore != P2PI_NEVER)
+            send_sign_of_life(self, i);
+        else if (speaks && p2pi_handshake_met(self->handshake, i) && p2pi_round_skip_can_reach(self->round_skip, i))
+            p2pi_members_invite(self->members, i);
+        p2pi_handshake_greet(self->handshake, i);
+    }
+    watch_sends(self);
+    watch_mean(self);
+    if (p2pi_link_state_review(self->link_state))
+        p2pi_changes_graph(self);
+    if (p2pi_members_paused(self->members))
+        p2pi_changes_alone(self);
+}
+
+/* ---- the end */
+
+/* The votes travel with the vectors, and take effect between two rounds. */
+static void
+detect_end(p2pi_machine *self)
+{
+    (void)self;
+}
+
+static void
+follow_end(p2pi_machine *self, uint32_t round)
+{
+    p2pi_termination_hear(&self->termination, round);
+}
+
+/* ---- progress */
+
+/* Nodes that wait for the same gradient have the same position. */
+static uint64_t
+position(const p2pi_machine *self)
+{
+    return ((uint64_t)self->node.round << 32) + 1 + (self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0) +
+           (self->run.activity == P2PI_LISTENING);
+}
+
+static uint64_t
+vectors_sent(const p2pi_machine *self)
+{
+    return (uint64_t)llround(p2pi_engine_counts(self->engine).vectors);
+}
+
+const p2pi_mode p2pi_synchronous_mode = {
+    .asynchronous = 0,
+    .first_round = first_round,
+    .start = start,
+    .ready = ready,
+    .prepare = prepare,
+    .complete = complete,
+    .due = due,
+    .tick = tick,
+    .drop = drop,
+    .restore = restore,
+    .detect_end = detect_end,
+    .follow_end = follow_end,
+    .position = position,
+    .vectors_sent = vectors_sent,
+};
