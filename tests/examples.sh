@@ -77,14 +77,9 @@ compressors() {
 }
 check "compare-compressors.sh" compressors
 by_hand() {
-    # A port base of this test's own; on a busy machine another may be tried.
-    for attempt in 1 2 3; do
-        if PORT=$((20000 + ($$ * 7 + attempt * 101) % 10000)) "$SRCDIR/examples/by-hand.sh" >hand.out; then
-            said hand.out "all rounds done after round 300" node-3.npy
-            return
-        fi
-    done
-    return 1
+    # The ports lie below those that the kernel gives to outgoing connections.
+    PORT=$((20000 + $$ % 2000 * 4)) "$SRCDIR/examples/by-hand.sh" >hand.out &&
+        said hand.out "all rounds done after round 300" node-3.npy
 }
 check "by-hand.sh" by_hand
 own_method() {

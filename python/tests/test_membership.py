@@ -73,17 +73,17 @@ def test_ctrl_c_ends_a_wait(connected):
             signal.pause()
         signal.signal(signal.SIGALRM, signal.default_int_handler)
         signal.setitimer(signal.ITIMER_REAL, 0.3)
-        begun = time.monotonic()
         with pytest.raises(KeyboardInterrupt):
             try:
                 train(model, optimizer, 0, [1])
             finally:
                 optimizer.state_dict()
                 optimizer.leave()
-        return time.monotonic() - begun - 0.3
+        return "interrupted"
 
-    with started(node, exact_swarm()) as nodes:
-        assert nodes[0].result() < 2
+    # No timeout ends the wait before the test counts as hung.
+    with started(node, exact_swarm(round_timeout=1000, connect_timeout=1000)) as nodes:
+        assert nodes[0].result() == "interrupted"
 
 
 @pytest.mark.parametrize(

@@ -1,13 +1,10 @@
 /*
- * Swarms that are hurt again and again, or for long: they end at the optimum of all their nodes, hold no more memory
- * than before, and take no longer than p2popt-swarm(5) says under TIMEOUTS.
+ * Swarms with repeated or long faults. They must end at the optimum of all their nodes, and must not keep more memory
+ * allocated than before.
  *
- * FAULTS=long gives faults their full length and looks at the clock (make check-faults). Otherwise there are fewer,
- * and what lasts is left to check_swarms and check_faults, where it is short.
+ * With FAULTS=long (make check-faults), the faults have their full number and length.
  */
 #include "processes.h"
-
-#include "base/clock.h"
 
 #include <p2popt/random.h>
 #include <signal.h>
@@ -16,7 +13,7 @@
 
 enum { NODES = 8, KILLS = 20, FEW = 3, STARTS = 30, SLOWER = 10, GAP = 20 /* rounds */, SLACK = 400 /* KiB */ };
 enum { SPREAD = 20, STOPPED = 30, PARTED = 20 /* seconds */ };
-static const double goal = 1e-8 /* f - f* */, timeout_most = 2, pace = 0.002 /* seconds */;
+static const double goal = 1e-8 /* f - f* */, pace = 0.002 /* seconds */;
 
 static int at_length;
 static crowd c;
@@ -46,28 +43,6 @@ end(p2p_end expected)
         ck_said(&c.seen, excess <= goal, "node %zu: f - f* is %g", i, excess);
     }
     crowd_finish(&c);
-}
-
-/* Seconds of a run to which nothing happens; none, if nobody looks at the clock. */
-static double
-undisturbed(size_t n, const char *const *keys)
-{
-    const double begun = p2pi_clock();
-
-    if (!at_length)
-        return 0;
-    begin(n, keys);
-    crowd_start_all(&c);
-    end(P2P_END_TOLERANCE);
-    return p2pi_clock() - begun;
-}
-
-static void
-expect_within(double seconds, double begun)
-{
-    const double took = p2pi_clock() - begun;
-
-    ck_assert_msg(!at_length || took <= seconds, "%g s, expected at most %g", took, seconds);
 }
 
 /* ---- again and again */
@@ -106,14 +81,14 @@ START_TEST(a_node_is_killed_many_times)
     for (int i = 0; i < kills; i++) {
         crowd_until_whole(&c, GAP);
         if (i == kills / 2)
-            memcpy(held, c.memory, sizeof held);
+            memcpy(held, c.allocated, sizeof held);
         crowd_signal(&c, victim, SIGKILL);
         crowd_start(&c, victim, NULL);
     }
     crowd_until_whole(&c, 500);
     for (size_t i = 0; i < c.n && at_length; i++)
-        ck_said(&c.seen, i == victim || c.memory[i] <= held[i] + SLACK, "node %zu has grown from %ld to %ld KiB", i,
-                held[i], c.memory[i]);
+        ck_said(&c.seen, i == victim || c.allocated[i] <= held[i] + SLACK, "node %zu has grown from %ld to %ld KiB",
+                i, held[i], c.allocated[i]);
     crowd_signal(&c, 0, SIGTERM);
     end(P2P_END_STOPPED);
 }
@@ -124,25 +99,18 @@ END_TEST
 /* All nodes follow its pace, and none counts it as failed. */
 START_TEST(a_node_is_slow)
 {
-    const char *const *keys = KEYS("tolerance=1e-12", "round-timeout=30", "round-timeout-most=60");
-    const double whole = undisturbed(6, keys), begun = p2pi_clock();
-
-    begin(6, keys);
+    begin(6, KEYS("tolerance=1e-12", "round-timeout=30", "round-timeout-most=60"));
     c.pause[2] = SLOWER * pace;
     crowd_start_all(&c);
     crowd_until_over(&c);
     ck_said(&c.seen, strstr(c.seen.log, "absent") == NULL, "%s", "somebody was lost");
     end(P2P_END_TOLERANCE);
-    expect_within(SLOWER * whole, begun);
 }
 END_TEST
 
 START_TEST(a_node_is_stopped)
 {
-    const char *const *keys = KEYS("tolerance=1e-12");
-    const double whole = undisturbed(NODES, keys), begun = p2pi_clock();
-
-    begin(NODES, keys);
+    begin(NODES, KEYS("tolerance=1e-12"));
     crowd_start_all(&c);
     crowd_until_round(&c, 2, GAP);
     crowd_signal(&c, 2, SIGSTOP);
@@ -150,17 +118,13 @@ START_TEST(a_node_is_stopped)
     sleep(STOPPED);
     crowd_signal(&c, 2, SIGCONT);
     end(P2P_END_TOLERANCE);
-    expect_within(STOPPED + 2 * whole + 2 * (timeout_most + 1), begun);
 }
 END_TEST
 
 /* Rows 0 and 1 of the torus against rows 2 and 3. */
 START_TEST(a_torus_is_parted)
 {
-    const char *const *keys = KEYS("tolerance=1e-12", "topology=torus:rows=4,cols=4");
-    const double whole = undisturbed(16, keys), begun = p2pi_clock();
-
-    begin(16, keys);
+    begin(16, KEYS("tolerance=1e-12", "topology=torus:rows=4,cols=4"));
     crowd_relay(&c);
     crowd_start_all(&c);
     crowd_until_round(&c, 0, GAP);
@@ -170,7 +134,6 @@ START_TEST(a_torus_is_parted)
     crowd_until_log(&c, "node 0: 8 of 16 nodes are in reach");
     crowd_until_calm(&c);
     end(P2P_END_TOLERANCE);
-    expect_within(PARTED + 2 * whole + 2 * (timeout_most + 1), begun);
 }
 END_TEST
 

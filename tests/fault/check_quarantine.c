@@ -38,8 +38,8 @@ expect_honest_end(void)
         ck_said(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.message[i]);
         ck_said(&c.seen, distance_of(&c.seen, i, N, honest) <= 1e-4, "node %zu is %g from the optimum", i,
                 distance_of(&c.seen, i, N, honest));
-        ck_said(&c.seen, c.memory[i] <= c.memory[0] + 4096, "node %zu has held %ld KiB, node 0 %ld", i, c.memory[i],
-                c.memory[0]);
+        ck_said(&c.seen, c.allocated[i] <= c.allocated[0] + 4096, "node %zu has allocated %ld KiB, node 0 %ld", i,
+                c.allocated[i], c.allocated[0]);
     }
 }
 

@@ -10,6 +10,7 @@
 #include <cblas.h>
 #include <dirent.h>
 #include <errno.h>
+#include <malloc.h>
 #include <math.h>
 #include <poll.h>
 #include <signal.h>
@@ -17,7 +18,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -69,13 +69,13 @@ tell(news *n)
     ck_assert(write(out_fd, n, sizeof *n) == sizeof *n);
 }
 
+/* KiB that this process has allocated and not freed. */
 static long
-peak_memory(void)
+allocated(void)
 {
-    struct rusage usage;
+    const struct mallinfo2 heap = mallinfo2();
 
-    getrusage(RUSAGE_SELF, &usage);
-    return usage.ru_maxrss;
+    return (long)((heap.uordblks + heap.hblkhd) / 1024);
 }
 
 static void
@@ -87,7 +87,7 @@ on_report(void *user, const p2p_report *r)
                .end = r->end,
                .absent = r->absent,
                .bits = r->bits_sent,
-               .memory = peak_memory() };
+               .allocated = allocated() };
 
     (void)user;
     has_reported = 1;
@@ -224,7 +224,6 @@ be_node(crowd *c, size_t rank, const oddity *odd)
     p2p_problem_destroy(&config.problem);
     p2p_swarm_destroy(&s);
     n.leaked = count_leaks(before);
-    n.memory = peak_memory();
     tell(&n);
 }
 
@@ -391,7 +390,7 @@ take_report(crowd *c, const news *n)
 
     c->round[n->rank] = n->round;
     c->absent[n->rank] = n->absent;
-    c->memory[n->rank] = n->memory;
+    c->allocated[n->rank] = n->allocated;
     o->reports++;
     if (n->end == P2P_END_NONE)
         return;
@@ -425,7 +424,6 @@ crowd_listen(crowd *c)
     else {
         ck_said(&c->seen, n.leaked == 0, "node %u has left %d descriptors and threads (%s)", n.rank, n.leaked,
                 n.line);
-        c->memory[n.rank] = n.memory;
         c->over[n.rank] = 1;
         if (n.end != P2P_END_NONE) /* a node that ends before its first round sends no report */
             c->seen.end[n.rank] = n.end;

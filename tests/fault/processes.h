@@ -21,7 +21,7 @@ typedef struct {
     double x[SWARM_DIM];
     char line[512]; /* of the log, or the message of the result */
     int leaked;     /* descriptors and threads that a node has left in its process */
-    long memory;    /* the most that its process has held so far, in KiB */
+    long allocated; /* KiB */
     size_t orders;  /* that the relay has taken */
 } news;
 
@@ -42,9 +42,9 @@ typedef struct {
     outcome seen;
     p2p_status status[SWARM_MOST];
     char message[SWARM_MOST][512];
-    int over[SWARM_MOST]; /* its result is in */
-    long memory[SWARM_MOST];
-    pid_t relay; /* 0: nodes reach each other directly */
+    int over[SWARM_MOST];       /* its result is in */
+    long allocated[SWARM_MOST]; /* KiB, at the last report */
+    pid_t relay;                /* 0: nodes reach each other directly */
     int orders;
     size_t ordered, done;                 /* done: orders the relay had when its last fault was over */
     char way[SWARM_MOST][SWARM_MOST][32]; /* endpoints at the relay */

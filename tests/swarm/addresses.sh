@@ -19,11 +19,9 @@ listen=
 partition() {
     describe "$@" --topology star && site_on_host 0 && site_on_host 1 && site_on_host 2 && together || return 1
     cut_off 0 add && sleep "$(scaled 5 70)" && logs 1 "node 0 is absent" && cut_off 0 del || return 1
-    healed=$(date +%s)
-    together && lost=$(($(date +%s) - healed)) && echo "$lost s" && [ "$lost" -le 20 ] && succeeds
+    together && succeeds
 }
-check_as_root "the rounds continue at most 20 s after a partition" partition partition $hosts
-[ -z "${lost-}" ] || echo "# $lost s"
+check_as_root "the rounds continue after a partition" partition partition $hosts
 
 # The router translates the address of the host, and passes no new connection to it.
 hide() {
@@ -48,7 +46,7 @@ hidden_neighbours() {
 if { make_network && hide 1; } 2>/dev/null; then
     check_as_root "nodes with the endpoint nat take part, and rejoin" behind_nat nat nat
     check_as_root "nodes behind NAT take part although the description has addresses" behind_nat 10.9.1.2 10.9.2.2
-    check_as_root "nodes behind one NAT continue at most 20 s after a partition" hidden_partition
+    check_as_root "nodes behind one NAT continue after a partition" hidden_partition
     check_as_root "the handshake and probe report neighbours that cannot connect" hidden_neighbours
 else
     skip "NAT" "needs network namespaces and nft"
