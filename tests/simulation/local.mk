@@ -17,4 +17,4 @@ once += %D%/simulate.sh
 %D%/simulate.log: simulation$(EXEEXT)
 .PHONY: simulate
 simulate: simulation$(EXEEXT)
-	@DURATION=$${DURATION:-120} SRCDIR=$(srcdir) BUILDDIR=. $(srcdir)/%D%/simulate.sh
+	@COMMIT=$$(git -C $(srcdir) describe --always --dirty 2>/dev/null) OPENBLAS_NUM_THREADS=1 ./simulation$(EXEEXT)

@@ -2,7 +2,8 @@
  * Random episodes, one for each seed from SEED on. `make simulate` passes these variables of the environment:
  *
  *     SEED      first seed. Default: a new one
- *     DURATION  seconds after which no further episode begins. 0: one episode, with its log. Default: 120
+ *     EPISODES  number of episodes. A single episode prints its log. Default: no limit
+ *     DURATION  seconds after which no further episode begins. Default: 120, or no limit with EPISODES
  *     METHOD    replaces the drawn method, as "METHOD COMPRESSOR TOPOLOGY"
  *     SPEEDUP   rounds per minute. 40 tries more seeds in the same time, and fewer years. Default: 1
  *     COMMIT    name of the sources, for the report of a failure
@@ -12,6 +13,7 @@
 #include "base/clock.h"
 #include "episode.h"
 
+#include <limits.h>
 #include <math.h>
 #include <p2popt/random.h>
 #include <sodium.h>
@@ -153,7 +155,7 @@ print_failure(const recipe *r)
 
     printf("not ok - seed %llu, commit %s: %s, %s, %s, attack %s: %s\n", seed, setting("COMMIT", "unknown"),
            r->method, r->compressor, r->topology, r->attack != NULL ? r->attack : "none", p2p_last_error());
-    printf("# replay: make simulate SEED=%llu DURATION=0 SPEEDUP=%g METHOD='%s'\n", seed, r->speedup,
+    printf("# replay: make simulate SEED=%llu EPISODES=1 SPEEDUP=%g METHOD='%s'\n", seed, r->speedup,
            setting("METHOD", ""));
     fflush(stdout);
 }
@@ -191,7 +193,8 @@ int
 main(void)
 {
     const unsigned long long first = number("SEED", sodium_init() < 0 ? 0 : randombytes_random());
-    const double duration = (double)number("DURATION", 120), until = p2pi_clock() + duration;
+    const unsigned long long episodes = number("EPISODES", ULLONG_MAX);
+    const double until = p2pi_clock() + (double)number("DURATION", episodes == ULLONG_MAX ? 120 : ULLONG_MAX);
     unsigned long long seed = first;
     tally total = { 0 };
     int failures = 0;
@@ -199,8 +202,8 @@ main(void)
     printf("# make simulate SEED=%llu, commit %s\n", first, setting("COMMIT", "unknown"));
     fflush(stdout);
     do
-        failures += !passes(seed++, duration == 0, &total);
-    while (failures < FAILURES_MAX && p2pi_clock() < until);
+        failures += !passes(seed++, episodes == 1, &total);
+    while (failures < FAILURES_MAX && seed - first < episodes && p2pi_clock() < until);
     if (failures == 0)
         printf("ok - all invariants hold\n");
     printf("# seeds %llu to %llu\n", first, seed - 1);
