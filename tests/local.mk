@@ -42,7 +42,6 @@ failing_memory_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=re
 once = \
 	%D%/swarm/bound.sh \
 	%D%/python.sh \
-	%D%/arm64.sh \
 	%D%/layers.sh \
 	%D%/linking.sh \
 	%D%/man.sh \

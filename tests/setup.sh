@@ -3,7 +3,7 @@
 work=$(mktemp -d "${TMPDIR:-/tmp}/p2popt-setup-XXXXXX") || exit 99
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/tree" "$work/tree/tools" "$work/bin"
-cp "$SRCDIR/tools/setup" "$SRCDIR/tools/suites.mk" "$SRCDIR/tools/summary" "$work/tree/tools/"
+cp "$SRCDIR/tools/setup" "$SRCDIR/tools/checks.mk" "$SRCDIR/tools/summary" "$work/tree/tools/"
 # A machine on which two packages are missing, and a user who is not root.
 cat >"$work/bin/dpkg-query" <<'SH'
 #!/bin/sh
@@ -41,46 +41,70 @@ check "failures and errors fail" "$("$work/tree/tools/summary" "$work/results")"
 rm "$work/results"/*
 check "no results are a failure" "$("$work/tree/tools/summary" "$work/results")" "0 passed, 1 failed, 0 skipped"
 
-# A tree whose suites have one test each, of which those of the sanitizers die before they leave a result.
-touch "$work/tree/configure.ac"
-cat >"$work/tree/configure" <<'SH'
-#!/bin/sh
-cat >Makefile <<'MAKE'
-all:
-check check-valgrind:
-	case $(CURDIR) in */sanitize) exit 1; esac; echo ":test-result: PASS a" >a.trs
-MAKE
-SH
-chmod +x "$work/tree/configure"
-printf '#!/bin/sh\nprintf installed\n' >"$work/bin/dpkg-query"
-said=$(MAKEFLAGS= PATH=$work/bin:$PATH "$work/tree/tools/setup" check 2>&1)
-status=$?
-check "all suites are added up, and one that dies is a failure" "$(echo "$said" | tail -n 1)" "3 passed, 1 failed"
-check "and that is exit status 1" $status 1
-
-# CI runs the two commands of README.md in its order, here on a machine without the package Check until the second
-# command installs it. The tests of a folder that was configured without Check fail.
-rm -rf "$work/tree/build"
+# A tree with one test in each check. Its Makefile records the work, and finds Check only if configure has found it.
 mkdir "$work/tree/.ci"
 cp "$SRCDIR/.ci/run" "$work/tree/.ci/"
-cat >"$work/tree/configure" <<SH
+touch "$work/tree/configure.ac" "$work/tree/source.c"
+cat >"$work/tree/configure" <<'SH'
 #!/bin/sh
 if [ -e "$work/has-check" ]; then result=PASS; else result=FAIL; fi
-printf 'all:\ncheck check-valgrind:\n\techo ":test-result: %s a" >a.trs\n' \$result >Makefile
+cat >Makefile <<MAKE
+all: libcore.la
+libcore.la:
+	echo "build ${PWD##*/}" >>$work/done && touch libcore.la
+check check-valgrind: all
+	echo "\$@ ${PWD##*/}" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo ":test-result: $result a" >a.trs
+	echo "ok   a 1 s"
+MAKE
 printf '#!/bin/sh\n[ -e "$work/has-check" ] || touch "$work/demo-came-first"\n' >p2popt
 chmod +x p2popt
 SH
-cat >"$work/bin/dpkg-query" <<SH
+cat >"$work/bin/dpkg-query" <<'SH'
 #!/bin/sh
 for package; do :; done
-if [ "\$package" != check ] || [ -e "$work/has-check" ]; then printf installed; fi
+if [ "$package" != check ] || [ -e "$work/has-check" ]; then printf installed; fi
 SH
-cat >"$work/bin/apt-get" <<SH
+cat >"$work/bin/apt-get" <<'SH'
 #!/bin/sh
-case "\$*" in install*\ check) touch "$work/has-check" ;; esac
+case "$*" in install*\ check) touch "$work/has-check" ;; esac
 SH
 printf '#!/bin/sh\necho 0\n' >"$work/bin/id"
-said=$(MAKEFLAGS= PATH=$work/bin:$PATH "$work/tree/.ci/run" 2>&1)
-check "tests find a package that was installed after the demo" "$(echo "$said" | tail -n 1)" "4 passed, 0 failed"
+chmod +x "$work/tree/configure"
+export work
+# try COMMAND...: sets $status, $said, its last line $last, and the sorted list $done of the work.
+try() {
+    : >"$work/done"
+    said=$(cd "$work/tree" && MAKEFLAGS= PATH=$work/bin:$PATH "$@" 2>&1)
+    status=$?
+    last=$(echo "$said" | tail -n 1)
+    done=$(LC_ALL=C sort "$work/done" | paste -s -d ,)
+}
+
+try .ci/run
 check "the demo runs without the packages of the tests" "$(ls "$work" | grep demo)" "demo-came-first"
+check "the tests find a package that was installed after the demo" "$status $last" "0 6 passed, 0 failed"
+check "CI repeats no work" "$done" "build arm64,build armhf,build clang,build gcc,build sanitize,\
+check clang,check gcc,check sanitize,check-valgrind gcc"
+try tools/setup check
+check "check runs the suites of one build" "$done: $last" "check gcc: 1 passed, 0 failed"
+check "check shows the line of each suite" "$(echo "$said" | grep -c '^gcc: ok   a 1 s$')" 1
+touch -t 200001010000 "$work/tree/build/gcc.began"
+try env DIES=sanitize tools/setup check-all
+check "check-all runs the suites of gcc again after a change" "$done" \
+    "check clang,check gcc,check sanitize,check-valgrind gcc"
+check "a check that leaves no result is a failure" "$status $last" "1 5 passed, 1 failed"
+
+select_suites() { "$SRCDIR/tools/select-suites" "$1" check_base.log tests/man.log tests/swarm/run.log 2>&1; }
+check "make test finds programs and scripts" "$(echo $(select_suites "run base"))" "tests/swarm/run.log check_base.log"
+check "make test lists the suites" "$(select_suites bass; echo $?)" "make test: no suite T=bass, expected one of: base man run
+2"
+
+printf ':test-result: PASS a\n:test-result: FAIL b\n' >"$work/a.trs"
+printf 'ok 1 - a\n# unimportant\nnot ok 2 - b\n# the reason\n' >"$work/a.log"
+said=$("$SRCDIR/tools/run-suite" printf 'PASS: a\nFAIL: b\n%.0s%.0s%.0s%.0s%.0s%.0s' --test-name tests/a.sh \
+    --log-file "$work/a.log" --trs-file "$work/a.trs")
+check "a suite shows its failures, and one line with its time" "$(echo "$said" | tr -s ' ' | sed 's/[0-9]* s /N s /')" \
+    "#: the reason
+FAIL: b
+FAIL a N s 2 tests, 1 failed"
 echo "1..$n"

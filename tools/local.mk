@@ -1,2 +1,2 @@
-EXTRA_DIST += %D%/check-layers %D%/check-packages %D%/code-structure.awk %D%/fuzz %D%/setup %D%/suites.mk %D%/summary %D%/run-suite %D%/select-suites \
-	src/layers src/layer-exceptions .ci/run
+EXTRA_DIST += %D%/check-layers %D%/check-packages %D%/code-structure.awk %D%/fuzz %D%/setup \
+	%D%/checks.mk %D%/run-suite %D%/select-suites %D%/summary src/layers src/layer-exceptions .ci/run

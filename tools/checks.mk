@@ -1,0 +1,32 @@
+# The checks of tools/setup, as jobs of one make in build/. They share -j, so no processor waits for the end of a check.
+# NAME.out is the output of a check, and NAME.result has its numbers of passed and failed tests.
+.PHONY: gcc clang sanitize valgrind arm64 armhf
+
+# suites FOLDER ARGUMENTS-OF-MAKE: shows the line of each suite when the suite ends. A make that fails counts as a
+# failure, also if no test has failed.
+define suites
+	@echo "== $@: building and testing"
+	@find $(1) -name '*.trs' -exec rm -f {} +
+	+@{ $(MAKE) -C $(1) $(2) 2>&1; echo $$? >$@.status; } | tee $@.out | sed -unE 's/^(ok|FAIL|ERROR|XPASS|#:)/$@: &/p'
+	@if ../tools/summary $(1) >$@.result; then [ "$$(cat $@.status)" != 0 ] || exit 0; sed -i 's/ 0 failed/ 1 failed/' $@.result; fi; \
+		grep -q '^FAIL' $@.out || tail -n 40 $@.out
+endef
+
+gcc:
+	$(call suites,gcc,check)
+
+# These builds omit the tests with the tag "once", whose result no compiler or sanitizer changes.
+clang sanitize: export CK_EXCLUDE_TAGS = once
+clang sanitize:
+	$(call suites,$@,check once=)
+
+# valgrind uses the folder of gcc, and therefore waits for it.
+valgrind: $(filter gcc,$(MAKECMDGOALS))
+	$(call suites,gcc,check-valgrind)
+
+arm64 armhf:
+	+@if $(MAKE) -C $@ libcore.la >$@.out 2>&1; then \
+		echo "$@: ok   the library compiles" && echo "1 passed, 0 failed, 0 skipped" >$@.result; \
+	else \
+		tail -n 40 $@.out; echo "$@: FAIL the library does not compile" && echo "0 passed, 1 failed, 0 skipped" >$@.result; \
+	fi
