@@ -17,6 +17,7 @@ libcore_la_SOURCES += \
 	%D%/agreement/option_changes.c %D%/agreement/option_changes.h \
 	%D%/agreement/start_values.c %D%/agreement/start_values.h \
 	%D%/agreement/termination.c %D%/agreement/termination.h \
+	%D%/agreement/tree_reduce.c %D%/agreement/tree_reduce.h \
 	%D%/byzantine/ballot.h \
 	%D%/byzantine/double_sessions.c %D%/byzantine/double_sessions.h \
 	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \

@@ -3,6 +3,7 @@
 #include "base/fail.h"
 #include "data/profile_bytes.h"
 #include "data/profile_sum.h"
+#include "node/agreement/tree_reduce.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -20,7 +21,6 @@ typedef struct {
 } payload;
 
 typedef struct {
-    payload sum;      /* of a child */
     uint32_t session; /* that has got the current message of this node; 0: none */
     double sent_at, pause;
     int waits; /* the neighbour has shown that it lacks the result */
@@ -30,6 +30,7 @@ struct p2pi_column_statistics {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     size_t nodes;
+    p2pi_tree_reduce *children; /* their payloads */
     payload sum, result;
     int accepted;
     size_t *rows;
@@ -41,17 +42,19 @@ p2pi_column_statistics_new(const p2pi_node_state *node, p2pi_outbox *outbox)
 {
     const size_t nodes = p2p_swarm_size(node->swarm);
     size_t *rows = p2pi_arena_array(node->arena, nodes, sizeof *rows);
+    p2pi_tree_reduce *children = p2pi_tree_reduce_new(node);
 
-    return rows != NULL ? P2PI_COMPONENT(p2pi_column_statistics, node, .outbox = outbox, .nodes = nodes, .rows = rows)
-                        : NULL;
+    if (rows == NULL || children == NULL)
+        return NULL;
+    return P2PI_COMPONENT(p2pi_column_statistics, node, .outbox = outbox, .nodes = nodes, .children = children,
+                          .rows = rows);
 }
 
 static void
 forget_sums(p2pi_column_statistics *self)
 {
     p2pi_arena_destroy(&self->sum.arena);
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        p2pi_arena_destroy(&self->of[i].sum.arena);
+    p2pi_tree_reduce_clear(self->children);
 }
 
 void
@@ -161,7 +164,7 @@ static const payload *
 message_for(const p2pi_column_statistics *self, size_t i)
 {
     static const payload request;
-    const int is_parent = self->node->near.peers[i] == self->node->layout->parent[self->node->rank];
+    const int is_parent = i == p2pi_tree_parent(self->node);
 
     return self->accepted ? &self->result : is_parent && self->sum.arena != NULL ? &self->sum : &request;
 }
@@ -182,83 +185,72 @@ p2pi_column_statistics_send(p2pi_column_statistics *self)
             (repeats && (node->now < n->sent_at + n->pause || (self->accepted && !n->waits))) ||
             !p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len))
             continue;
-        *n =
-            (neighbour){ n->sum, s->number, node->now, repeats ? fmin(2 * n->pause, longest_pause) : first_pause, 0 };
+        *n = (neighbour){ s->number, node->now, repeats ? fmin(2 * n->pause, longest_pause) : first_pause, 0 };
     }
 }
 
 /* ---- sums */
 
-static int
-is_child(const p2pi_node_state *node, size_t i)
-{
-    return node->layout->parent[node->near.peers[i]] == node->rank;
-}
-
-static int
-is_below(const p2pi_layout *layout, uint32_t rank, uint32_t ancestor)
-{
-    while (rank != ancestor && layout->parent[rank] != rank && layout->parent[rank] != P2PI_CUT_OFF)
-        rank = layout->parent[rank];
-    return rank == ancestor;
-}
-
 /* A site that joins late may have another spanning tree. Its sum is then only a request. */
 static p2pi_change
-take_sum(p2pi_column_statistics *self, const p2pi_node_message *message)
+take_sum(p2pi_column_statistics *self, size_t i, const uint8_t *bytes, size_t len)
 {
-    const p2pi_node_state *node = self->node;
-    payload *sum = &self->of[message->from].sum;
+    size_t known_len;
+    const void *known = p2pi_tree_reduce_get(self->children, i, &known_len);
+    payload checked = { 0 };
 
-    if (self->result.arena != NULL || !is_child(node, message->from) ||
-        (sum->arena != NULL && sum->len == message->header.payload &&
-         memcmp(sum->bytes, message->payload, sum->len) == 0))
+    if (self->result.arena != NULL || !p2pi_tree_is_child(self->node, i) ||
+        (known_len == len && memcmp(known, bytes, len) == 0))
         return P2PI_NO_CHANGE;
     for (uint32_t rank = 0; rank < self->nodes; rank++)
-        if (rows_in(message->payload, rank) > 0 && !is_below(node->layout, rank, message->header.sender))
+        if (rows_in(bytes, rank) > 0 && !p2pi_tree_is_below(self->node, rank, i))
             return p2pi_because(P2PI_INVALID, "sums of columns: node %u is not in the subtree of the sender", rank);
-    if (store(self, sum, message->payload, message->header.payload) != P2P_OK)
+    if (store(self, &checked, bytes, len) != P2P_OK)
+        return P2PI_INVALID;
+    p2pi_arena_destroy(&checked.arena);
+    if (p2pi_tree_reduce_put(self->children, i, bytes, len) != P2P_OK)
         return P2PI_INVALID;
     p2pi_arena_destroy(&self->sum.arena);
     return P2PI_ACCEPTED;
 }
 
+/* The profile of self->sum then points into `bytes`, until it is composed again. */
 static p2p_status
-add_child(p2pi_column_statistics *self, size_t i)
+add_child(void *user, uint32_t child, const void *bytes, size_t len)
 {
-    const payload *child = &self->of[i].sum;
+    p2pi_column_statistics *self = user;
+    const size_t start = offset_of(self->nodes);
+    p2pi_profile *profile = p2pi_arena_take(self->sum.arena, sizeof *profile);
     char us[16], them[16];
+    p2p_status st;
 
+    if (profile == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2pi_profile_read(profile, (const uint8_t *)bytes + start, len - start, self->sum.arena)) != P2P_OK)
+        return st;
     snprintf(us, sizeof us, "node %u", self->node->rank);
-    snprintf(them, sizeof them, "node %u", self->node->near.peers[i]);
+    snprintf(them, sizeof them, "node %u", child);
     for (size_t rank = 0; rank < self->nodes; rank++)
-        self->rows[rank] += rows_in(child->bytes, rank);
-    return p2pi_profile_sum(self->sum.profile, us, child->profile, them, self->sum.arena);
+        self->rows[rank] += rows_in(bytes, rank);
+    return p2pi_profile_sum(self->sum.profile, us, profile, them, self->sum.arena);
 }
 
-/* The children are added in the order of their ranks, so that the result does not depend on timing. */
 p2p_status
 p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own)
 {
-    const p2pi_node_state *node = self->node;
-    const int is_root = node->layout->parent[node->rank] == node->rank;
     p2p_status st;
 
-    for (size_t i = 0; i < node->near.degree; i++)
-        if (is_child(node, i) && self->of[i].sum.arena == NULL)
-            return P2P_OK;
-    if (self->sum.arena != NULL || self->result.arena != NULL)
+    if (!p2pi_tree_reduce_is_complete(self->children) || self->sum.arena != NULL || self->result.arena != NULL)
         return P2P_OK;
     memset(self->rows, 0, self->nodes * sizeof *self->rows);
-    self->rows[node->rank] = (size_t)own->rows;
-    st = compose(self, &self->sum, SUM, own);
-    for (size_t i = 0; i < node->near.degree && st == P2P_OK; i++)
-        if (is_child(node, i))
-            st = add_child(self, i);
+    self->rows[self->node->rank] = (size_t)own->rows;
     send_again_to_all(self);
-    return st == P2P_OK
-               ? compose(self, is_root ? &self->result : &self->sum, is_root ? RESULT : SUM, self->sum.profile)
-               : st;
+    if ((st = compose(self, &self->sum, SUM, own)) != P2P_OK ||
+        (st = p2pi_tree_reduce_combine(self->children, add_child, self)) != P2P_OK)
+        return st;
+    if (p2pi_tree_is_root(self->node))
+        return compose(self, &self->result, RESULT, self->sum.profile);
+    return compose(self, &self->sum, SUM, self->sum.profile);
 }
 
 /* ---- the result */
@@ -324,5 +316,6 @@ p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi_node_messag
     self->of[message->from].waits = len == 0 || message->payload[0] == SUM;
     if (len == 0)
         return P2PI_NO_CHANGE;
-    return message->payload[0] == SUM ? take_sum(self, message) : take_result(self, message->payload, len);
+    return message->payload[0] == SUM ? take_sum(self, message->from, message->payload, len)
+                                      : take_result(self, message->payload, len);
 }

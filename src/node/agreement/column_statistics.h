@@ -1,9 +1,9 @@
 /*
  * The agreement on the columns, if each site has its own file. It comes before the problem exists.
  *
- * Each node adds the profiles of its children in the spanning tree to its own, and sends the sum to its parent. The sum
- * of the root is the result. Every node sends the result to all neighbours, which check that it equals their own. A
- * node that restarts or joins late gets the result in the same way. The result never changes during a run.
+ * The profiles of the sites are added up the spanning tree (tree_reduce.h). Every node sends the result to all
+ * neighbours, which check that it equals their own. A node that restarts or joins late gets the result in the same
+ * way. The result never changes during a run.
  *
  * A COLUMNS message without payload is a request for the result. The other messages are:
  *

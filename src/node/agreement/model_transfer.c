@@ -2,6 +2,7 @@
 
 #include "base/cursor.h"
 #include "base/fail.h"
+#include "node/agreement/tree_reduce.h"
 #include "node/core/quorum.h"
 
 #include <math.h>
@@ -180,7 +181,7 @@ is_needed(const p2pi_model_transfer *self, size_t i)
         return !copies(node, node->rank) ||
                (double)((i + degree - self->first) % degree) * node->values->round_timeout <= node->now - self->since;
     if (node->tolerated == 0 || p2p_swarm_size(node->swarm) == 2)
-        return rank == node->layout->parent[node->rank];
+        return i == p2pi_tree_parent(node);
     return p2pi_quorum_includes(node, i) && !copies(node, rank);
 }
 

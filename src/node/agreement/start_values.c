@@ -1,34 +1,39 @@
 #include "node/agreement/start_values.h"
 
+#include "base/fail.h"
+#include "node/agreement/tree_reduce.h"
 #include "node/byzantine/proposals.h"
 
 struct p2pi_start_values {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    uint32_t parent_session;               /* that has sent the last result */
-    p2pi_proposals *proposals;             /* used instead of the tree; NULL: the aggregator is the mean */
-    p2pi_welcome results;                  /* the current phase has the numbers of this node */
-    p2pi_numbers heard[P2PI_AGREE_PHASES]; /* maximum over the children that have reported */
-    size_t children, reports[P2PI_AGREE_PHASES];
-    unsigned char of[][P2PI_AGREE_PHASES]; /* the child has reported */
+    uint32_t parent_session;                      /* that has sent the last result */
+    p2pi_tree_reduce *reports[P2PI_AGREE_PHASES]; /* a p2pi_numbers of each child */
+    p2pi_proposals *proposals;                    /* used instead of the tree; NULL: the aggregator is the mean */
+    p2pi_welcome results;                         /* the current phase has the numbers of this node */
 };
-
-static int
-is_child(const p2pi_node_state *node, size_t i)
-{
-    return node->layout->parent[node->near.peers[i]] == node->rank;
-}
 
 p2pi_start_values *
 p2pi_start_values_new(const p2pi_node_state *node, p2pi_outbox *outbox)
 {
-    p2pi_start_values *self = P2PI_COMPONENT(p2pi_start_values, node, .outbox = outbox);
+    p2pi_start_values *self = p2pi_arena_take(node->arena, sizeof *self);
 
-    for (size_t i = 0; self != NULL && i < node->near.degree; i++)
-        self->children += (size_t)is_child(node, i);
-    if (self != NULL && node->tolerated > 0 && (self->proposals = p2pi_proposals_new(node, outbox)) == NULL)
+    if (self == NULL)
         return NULL;
+    *self = (p2pi_start_values){ .node = node, .outbox = outbox };
+    if (node->tolerated > 0)
+        return (self->proposals = p2pi_proposals_new(node, outbox)) != NULL ? self : NULL;
+    for (unsigned phase = 0; phase < P2PI_AGREE_PHASES; phase++)
+        if ((self->reports[phase] = p2pi_tree_reduce_new(node)) == NULL)
+            return NULL;
     return self;
+}
+
+void
+p2pi_start_values_free(p2pi_start_values *self)
+{
+    for (unsigned phase = 0; self != NULL && phase < P2PI_AGREE_PHASES; phase++)
+        p2pi_tree_reduce_clear(self->reports[phase]);
 }
 
 const p2pi_welcome *
@@ -41,14 +46,6 @@ void
 p2pi_start_values_propose(p2pi_start_values *self, const p2pi_numbers *own)
 {
     self->results.agreed[self->results.phases] = *own;
-}
-
-static void
-fold(p2pi_numbers *into, const p2pi_numbers *from)
-{
-    for (size_t i = 0; i < into->count; i++)
-        if (from->values[i] > into->values[i])
-            into->values[i] = from->values[i];
 }
 
 static void
@@ -66,7 +63,7 @@ p2pi_start_values_conclude(p2pi_start_values *self, const p2pi_numbers *result)
 
     self->results.agreed[phase] = *result;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if (is_child(self->node, i))
+        if (p2pi_tree_is_child(self->node, i))
             send_numbers(self, i, P2PI_AGREED, phase, result);
 }
 
@@ -75,7 +72,7 @@ static void
 repeat_results(p2pi_start_values *self)
 {
     const p2pi_node_state *node = self->node;
-    const size_t i = p2pi_neighbour_of(node, node->layout->parent[node->rank]);
+    const size_t i = p2pi_tree_parent(node);
 
     if (i == P2PI_NOBODY || node->sessions[i].number == self->parent_session)
         return;
@@ -84,25 +81,37 @@ repeat_results(p2pi_start_values *self)
 }
 
 static p2p_status
+take_maxima(void *user, uint32_t child, const void *bytes, size_t len)
+{
+    p2pi_numbers *maxima = user;
+    const p2pi_numbers *report = bytes;
+
+    (void)len;
+    if (report->count != maxima->count)
+        return p2p_fail(P2P_EPROTO, "agreement of %zu numbers, but node %u sent %zu", maxima->count, child,
+                        report->count);
+    for (size_t k = 0; k < maxima->count; k++)
+        if (report->values[k] > maxima->values[k])
+            maxima->values[k] = report->values[k];
+    return P2P_OK;
+}
+
+static p2p_status
 report_to_parent(p2pi_start_values *self, p2pi_numbers *total)
 {
     const p2pi_node_state *node = self->node;
     const unsigned phase = self->results.phases;
-    p2pi_numbers merged = self->results.agreed[phase], heard = self->heard[phase];
+    p2pi_numbers maxima = self->results.agreed[phase];
 
     repeat_results(self);
-    if (merged.count == 0 || self->reports[phase] < self->children)
+    if (maxima.count == 0 || !p2pi_tree_reduce_is_complete(self->reports[phase]))
         return P2P_OK;
-    if (self->children > 0) {
-        if (heard.count != merged.count)
-            return p2p_fail(P2P_EPROTO, "node %u: agreement of %zu numbers, but neighbours sent %zu", node->rank,
-                            merged.count, heard.count);
-        fold(&merged, &heard);
-    }
-    if (node->layout->parent[node->rank] == node->rank)
-        *total = merged;
+    if (p2pi_tree_reduce_combine(self->reports[phase], take_maxima, &maxima) != P2P_OK)
+        return p2pi_fail_context(P2P_EPROTO, "node %u", node->rank);
+    if (p2pi_tree_is_root(node))
+        *total = maxima;
     else
-        send_numbers(self, p2pi_neighbour_of(node, node->layout->parent[node->rank]), P2PI_AGREE, phase, &merged);
+        send_numbers(self, p2pi_tree_parent(node), P2PI_AGREE, phase, &maxima);
     return P2P_OK;
 }
 
@@ -118,19 +127,20 @@ p2pi_start_values_report(p2pi_start_values *self, p2pi_numbers *total)
     return P2P_OK;
 }
 
-/* A child that reports for a complete phase has restarted or has missed the result. */
+/*
+ * A child that reports for a complete phase has restarted or has missed the result. Otherwise its first report counts.
+ * Without memory, a report counts as lost.
+ */
 static p2pi_change
 take_report(p2pi_start_values *self, size_t i, unsigned phase, const p2pi_numbers *numbers)
 {
+    size_t len;
+
     if (phase < self->results.phases && (self->node->phase < P2PI_RUNNING || p2pi_takes_part(self->node, i)))
         send_numbers(self, i, P2PI_AGREED, phase, &self->results.agreed[phase]);
-    if (phase < self->results.phases || self->of[i][phase])
+    if (phase < self->results.phases || p2pi_tree_reduce_get(self->reports[phase], i, &len) != NULL ||
+        p2pi_tree_reduce_put(self->reports[phase], i, numbers, sizeof *numbers) != P2P_OK)
         return P2PI_NO_CHANGE;
-    self->of[i][phase] = 1;
-    if (self->reports[phase]++ == 0)
-        self->heard[phase] = *numbers;
-    else if (self->heard[phase].count == numbers->count)
-        fold(&self->heard[phase], numbers);
     return self->node->phase == P2PI_AGREEING && phase == self->results.phases ? P2PI_ACCEPTED : P2PI_NO_CHANGE;
 }
 
@@ -151,7 +161,7 @@ p2pi_start_values_take(p2pi_start_values *self, const p2pi_node_message *message
         return P2PI_INVALID;
     if (p2pi_is_vacant(node, message->from))
         return P2PI_NO_CHANGE; /* it joins when the rounds have begun */
-    if (h->kind == P2PI_AGREE ? !is_child(node, message->from) : h->sender != node->layout->parent[node->rank])
+    if (h->kind == P2PI_AGREE ? !p2pi_tree_is_child(node, message->from) : message->from != p2pi_tree_parent(node))
         return p2pi_because(P2PI_INVALID, "%s from the wrong side of the tree", p2pi_kind_name(h->kind));
     if (h->kind == P2PI_AGREE)
         return take_report(self, message->from, phase, &numbers);

@@ -1,6 +1,6 @@
 /*
- * Numbers that become their maximum over the swarm. They are combined up a spanning tree, and the result is sent
- * down. A result therefore also proves that every node is there. A robust aggregator uses proposals.h instead.
+ * Numbers that become their maximum over the swarm. They are combined up a spanning tree (tree_reduce.h), and the
+ * result is sent down. A robust aggregator uses proposals.h instead.
  *
  * Phase 0 has the constants of the problem. Phase 1 has the numbers of the method and of the checkpoints. A node that
  * starts during the rounds receives both results in a welcome.
@@ -28,13 +28,14 @@ enum {
 typedef struct p2pi_start_values p2pi_start_values;
 
 p2pi_start_values *p2pi_start_values_new(const p2pi_node_state *node, p2pi_outbox *outbox);
+void p2pi_start_values_free(p2pi_start_values *self);
 
 /** Set the numbers of this node for the current phase. */
 void p2pi_start_values_propose(p2pi_start_values *self, const p2pi_numbers *own);
 /**
  * If this node and all children have their numbers, send the maximum to the parent. The root of the tree gets it in
  * *total instead. Otherwise *total is unchanged. Repeat this at each tick, because messages may be lost.
- * P2P_EPROTO: the children sent another count of numbers.
+ * P2P_EPROTO: a child sent another count of numbers.
  */
 p2p_status p2pi_start_values_report(p2pi_start_values *self, p2pi_numbers *total);
 /** Complete the phase, and send its result to the children. */

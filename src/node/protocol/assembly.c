@@ -128,6 +128,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_outbox_free(self->outbox);
     p2pi_inbox_free(self->inbox);
     p2pi_link_state_free(self->link_state);
+    p2pi_start_values_free(self->start_values);
     p2pi_signed_digests_free(self->signed_digests);
     p2pi_model_transfer_free(self->model_transfer);
     p2pi_optimality_clear(self->optimality);

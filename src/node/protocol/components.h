@@ -30,6 +30,7 @@
 #include "node/agreement/option_changes.h"
 #include "node/agreement/start_values.h"
 #include "node/agreement/termination.h"
+#include "node/agreement/tree_reduce.h"
 #include "node/byzantine/model_sync.h"
 #include "node/byzantine/signed_digests.h"
 #include "node/byzantine/stalls.h"
