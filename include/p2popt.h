@@ -12,7 +12,9 @@
 #include <p2popt/kernels.h>
 #include <p2popt/method.h>
 #include <p2popt/model.h>
+#include <p2popt/monitor.h>
 #include <p2popt/node.h>
+#include <p2popt/objective.h>
 #include <p2popt/option.h>
 #include <p2popt/problem.h>
 #include <p2popt/random.h>

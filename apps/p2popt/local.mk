@@ -31,29 +31,22 @@ p2popt_SOURCES = \
 	%D%/operate/service_notify.c %D%/operate/service_notify.h \
 	%D%/operate/status_command.c \
 	%D%/operate/status_page.c %D%/operate/status_page.h \
-	%D%/optima/equilibrium.c %D%/optima/equilibrium.h \
-	%D%/optima/known_optimum.c %D%/optima/known_optimum.h \
-	%D%/optima/objective.c %D%/optima/objective.h \
-	%D%/optima/optimum.c %D%/optima/optimum.h \
-	%D%/optima/proximal_optimum.c %D%/optima/proximal_optimum.h \
-	%D%/optima/solve_command.c \
-	%D%/optima/solver_limits.h \
 	%D%/plot/curve_chart.c %D%/plot/curve_chart.h \
 	%D%/plot/curve_set.c %D%/plot/curve_set.h \
 	%D%/plot/plot_command.c \
 	%D%/run/failed_sites.c %D%/run/failed_sites.h \
 	%D%/run/failure_reasons.c %D%/run/failure_reasons.h \
 	%D%/run/folder_lock.c %D%/run/folder_lock.h \
-	%D%/run/iterates.c %D%/run/iterates.h \
 	%D%/run/local_swarm.c %D%/run/local_swarm.h \
-	%D%/run/monitor.c %D%/run/monitor.h \
 	%D%/run/progress_line.c %D%/run/progress_line.h \
+	%D%/run/report_interval.h \
 	%D%/run/report_pipe.c %D%/run/report_pipe.h \
 	%D%/run/run_command.c \
 	%D%/run/run_profile.c %D%/run/run_profile.h \
 	%D%/run/run_results.c %D%/run/run_results.h \
 	%D%/run/slow_run.c %D%/run/slow_run.h \
 	%D%/run/tolerated_nodes.c %D%/run/tolerated_nodes.h \
+	%D%/solve/solve_command.c \
 	%D%/sweep/sweep_command.c \
 	%D%/sweep/sweep_ratio.c %D%/sweep/sweep_ratio.h \
 	%D%/sweep/sweep_table.c %D%/sweep/sweep_table.h \

@@ -1,5 +1,7 @@
 libcore_la_SOURCES += \
 	%D%/churn.c %D%/churn.h \
+	%D%/iterates.c %D%/iterates.h \
+	%D%/monitor.c \
 	%D%/sim_run.c %D%/sim_run.h \
 	%D%/simulator.c \
 	%D%/swarm_run.c

@@ -11,7 +11,9 @@ libtoolcommon_a_SOURCES = \
 	%D%/job.c %D%/job.h \
 	%D%/json_number.h \
 	%D%/json_output.c %D%/json_output.h \
+	%D%/known_optimum.c %D%/known_optimum.h \
 	%D%/link_list.c %D%/link_list.h \
+	%D%/local_objective.c %D%/local_objective.h \
 	%D%/method_choice.c %D%/method_choice.h \
 	%D%/output_file.c %D%/output_file.h \
 	%D%/plan_quantity.c %D%/plan_quantity.h \

@@ -42,7 +42,7 @@ progress_bits(double bits, char *text, size_t cap)
 
 /* Rounds to go: to the limit, or sooner where the gap has been shrinking at a steady rate towards the tolerance. */
 static double
-rounds_left(const progress_line *self, const figures *f)
+rounds_left(const progress_line *self, const p2p_round_figures *f)
 {
     double left = fmax((double)self->rounds - (double)f->round, 0), done = (double)f->round - self->first_round;
     double shrunk = log(self->first_gap / f->gap), needed = log(f->gap / self->tolerance);
@@ -72,7 +72,7 @@ print_number(FILE *out, const char *name, double value)
 
 /* A narrow terminal cuts the line, so the important numbers come first. */
 static void
-describe(FILE *out, const progress_line *self, const figures *f)
+describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
 {
     const double rate = (double)(f->round - f->resumed) / fmax(command_clock() - self->started, 1e-9);
     char bits[32];
@@ -89,7 +89,7 @@ describe(FILE *out, const progress_line *self, const figures *f)
 }
 
 void
-progress_line_show(progress_line *self, const figures *f)
+progress_line_show(progress_line *self, const p2p_round_figures *f)
 {
     char line[256] = "";
     FILE *out;

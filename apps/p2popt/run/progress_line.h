@@ -2,7 +2,7 @@
 #ifndef PROGRESS_LINE_H
 #define PROGRESS_LINE_H
 
-#include "run/monitor.h"
+#include <p2popt.h>
 
 typedef struct {
     uint32_t rounds;  /* maximum */
@@ -14,7 +14,7 @@ typedef struct {
 } progress_line;
 
 void progress_line_begin(progress_line *self, const p2p_swarm *swarm);
-void progress_line_show(progress_line *self, const figures *f);
+void progress_line_show(progress_line *self, const p2p_round_figures *f);
 void progress_line_end(progress_line *self);
 
 /** Print "  accuracy 97.1 %  validation loss 0.093 (96.5 %)", without the numbers that are NaN. */

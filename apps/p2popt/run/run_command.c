@@ -2,6 +2,8 @@
 #include "commands.h"
 #include "common/data_file.h"
 #include "common/json_output.h"
+#include "common/known_optimum.h"
+#include "common/local_objective.h"
 #include "common/method_choice.h"
 #include "common/output_file.h"
 #include "common/progress.h"
@@ -11,13 +13,11 @@
 #include "common/tuned_swarm.h"
 #include "model/model_file.h"
 #include "operate/log_level.h"
-#include "optima/known_optimum.h"
-#include "optima/objective.h"
 #include "run/failure_reasons.h"
 #include "run/folder_lock.h"
 #include "run/local_swarm.h"
-#include "run/monitor.h"
 #include "run/progress_line.h"
+#include "run/report_interval.h"
 #include "run/run_profile.h"
 #include "run/run_results.h"
 #include "run/slow_run.h"
@@ -58,13 +58,12 @@ typedef struct {
     method_choice choice;
     run_profile times;
     p2p_swarm *swarm;
-    objective *objective;
-    monitor *monitor;
+    p2p_objective *objective;
+    p2p_monitor *monitor;
     progress_line progress;
     web_page page;
     p2p_end end; /* for the page */
     output_file rounds;
-    double optimum_value;
     failed_sites lost;   /* processes that ended without a result */
     failed_sites failed; /* nodes that others could not reach. At the end, also the lost ones */
     failure_reasons *reasons;
@@ -119,7 +118,7 @@ catch_signals(int again)
 }
 
 static void
-on_round(void *user, const figures *f)
+on_round(void *user, const p2p_round_figures *f)
 {
     local_run *run = user;
 
@@ -161,10 +160,11 @@ on_lost(void *user, size_t rank, const char *why)
     snprintf(line, sizeof line, "same reason as node %zu", like);
     tell("failed: ", rank, like == rank ? why : line);
     failed_sites_add(&run->lost,
-                     (p2p_absence){ (uint32_t)rank, monitor_last(run->monitor)->round, P2P_STILL_ABSENT, 1, 0 });
-    objective_leave(run->objective, rank);
-    run->optimum_value = known_optimum_without(run->optimum, run->objective);
-    monitor_lose(run->monitor, rank, run->optimum_value);
+                     (p2p_absence){ (uint32_t)rank, p2p_monitor_last(run->monitor)->round, P2P_STILL_ABSENT, 1, 0 });
+    p2p_objective_exclude(run->objective, rank);
+    known_optimum_renew(run->optimum, run->objective);
+    p2p_monitor_report(run->monitor,
+                       &(p2p_report){ .size = sizeof(p2p_report), .rank = rank, .end = P2P_END_FAILED });
 }
 
 static void
@@ -187,7 +187,7 @@ on_report(void *user, const p2p_report *report)
             failed_sites_merge(&run->failed, report->absences[i]);
     if (in_processes(run))
         run_profile_take(&run->times, report);
-    monitor_report(run->monitor, report);
+    p2p_monitor_report(run->monitor, report);
 }
 
 static void
@@ -228,7 +228,7 @@ static p2p_status
 open_page(local_run *run)
 {
     const dashboard_subject subject = { "run", run->swarm, NO_RANK, run->transport,
-                                        objective_is_game(run->objective) };
+                                        local_objective_is_game(run->objective) };
 
     return web_page_open(&run->page, &subject, on_button, NULL);
 }
@@ -247,23 +247,18 @@ settle_attackers(local_run *run)
 static p2p_status
 open_monitor(local_run *run)
 {
-    monitor_config config = {
-        .nodes = run->nodes, .type = P2P_F64, .ignored = run->is_byzantine, .on_round = on_round, .user = run
+    p2p_monitor_config config = {
+        .size = sizeof config, .nodes = run->nodes, .ignored = run->is_byzantine, .on_round = on_round, .user = run
     };
     p2p_status st;
 
-    if ((st = objective_new(&run->objective, run->swarm, run->nodes)) != P2P_OK)
+    if ((st = local_objective_new(&run->objective, run->swarm, run->nodes, run->is_byzantine)) != P2P_OK ||
+        (st = known_optimum(run->optimum, run->swarm, run->objective)) != P2P_OK)
         return st;
-    for (size_t rank = 0; rank < run->nodes; rank++)
-        if (run->is_byzantine[rank])
-            objective_leave(run->objective, rank);
-    if ((st = known_optimum(run->optimum, run->swarm, run->objective, &run->optimum_value)) != P2P_OK)
-        return st;
-    config.dim = objective_dim(run->objective);
+    config.dim = p2p_objective_dim(run->objective);
     config.objective = run->objective;
-    config.optimum = run->optimum_value;
     config.quality = !run->quiet || run->output != NULL || run->page.wanted;
-    return monitor_new(&run->monitor, &config);
+    return p2p_monitor_new(&run->monitor, &config);
 }
 
 /* Where the user does not say how often, reports are fewer if f takes long. */
@@ -272,12 +267,12 @@ spare_reports(const local_run *run)
 {
     const uint32_t rounds = (uint32_t)strtoul(p2p_swarm_get(run->swarm, "rounds"), NULL, 10),
                    every = (uint32_t)strtoul(p2p_swarm_get(run->swarm, "report-every"), NULL, 10);
-    double *x = calloc(objective_dim(run->objective), sizeof *x), value;
+    double *x = calloc(p2p_objective_dim(run->objective), sizeof *x), value;
     const double begun = command_clock();
     char text[32];
 
-    if (x != NULL && objective_value(run->objective, x, &value) == P2P_OK) {
-        snprintf(text, sizeof text, "%u", (unsigned)monitor_every(rounds, every, command_clock() - begun));
+    if (x != NULL && p2p_objective_value(run->objective, x, &value) == P2P_OK) {
+        snprintf(text, sizeof text, "%u", (unsigned)report_interval(rounds, every, command_clock() - begun));
         p2p_swarm_set(run->swarm, "report-every", text);
     }
     free(x);
@@ -287,12 +282,11 @@ spare_reports(const local_run *run)
 static p2p_status
 choose_method(local_run *run)
 {
-    size_t count;
     p2p_status st;
 
     run->choice.rules.situation = run->profile != NULL ? P2P_IF_PROFILE : 0;
     run->choice.rules.transport = run->transport;
-    st = method_choice_apply(&run->choice, run->swarm, run->nodes, objective_parts(run->objective, &count)[0]);
+    st = method_choice_apply(&run->choice, run->swarm, run->nodes, local_objective_first(run->objective));
     if (st == P2P_OK && !run->quiet)
         method_choice_print(&self, &run->choice);
     return st == P2P_OK && run->byzantine != NULL ? tolerate_nodes(run->swarm, run->nodes, run->is_byzantine) : st;
@@ -320,16 +314,16 @@ run_processes(local_run *run)
 static p2p_status
 shared_problem(void *user, size_t rank, p2p_problem **out)
 {
-    *out = objective_share_part(((const local_run *)user)->objective, rank);
+    *out = p2p_problem_share(p2p_objective_problems(((const local_run *)user)->objective, NULL)[rank]);
     return P2P_OK;
 }
 
-/* The simulator has one thread, so its nodes can use the problems of the objective. Nodes with data read them. */
+/* The simulator has one thread, so its nodes can use the problems of an objective that excludes none. Nodes with data read them. */
 static int
 shares_problems(const local_run *run)
 {
-    return strncmp(run->transport, "sim", 3) == 0 && objective_data(run->objective) == NULL &&
-           strcmp(p2p_swarm_get(run->swarm, "dtype"), "f64") == 0;
+    return strncmp(run->transport, "sim", 3) == 0 && run->byzantine == NULL &&
+           p2p_objective_shard(run->objective, 0) == NULL && strcmp(p2p_swarm_get(run->swarm, "dtype"), "f64") == 0;
 }
 
 static p2p_status
@@ -367,11 +361,10 @@ is_written(local_run *run, p2p_status st)
 static int
 write_results(local_run *run, const run_outcome *o, double *x)
 {
-    size_t count;
     const model_source model = { .problem_spec = p2p_swarm_get(run->swarm, "problem"),
                                  .data_spec = p2p_swarm_get(run->swarm, "data"),
-                                 .problem = objective_parts(run->objective, &count)[0],
-                                 .data = objective_data(run->objective),
+                                 .problem = local_objective_first(run->objective),
+                                 .data = p2p_objective_shard(run->objective, 0),
                                  .x = x,
                                  .nodes = run->nodes,
                                  .failed = &run->failed,
@@ -393,13 +386,13 @@ explain_slowness(const local_run *run, const run_outcome *o, const double *x)
 {
     const int far = run_reached(o) < 0 && o->last.round >= 1000 && o->last.gap > 1e-3 * fabs(o->optimum) + 1e-9;
     slow_run slow = { .swarm = run->swarm,
-                      .data = objective_data(run->objective),
+                      .data = p2p_objective_shard(run->objective, 0),
                       .x = x,
                       .rounds = o->last.round,
                       .end = o->end,
                       .inaccurate = run->missed || far };
 
-    slow.parts = objective_parts(run->objective, &slow.count);
+    slow.parts = p2p_objective_problems(run->objective, &slow.count);
     if (run->byzantine == NULL)
         slow_run_explain(&slow, run->json ? stderr : stdout);
 }
@@ -412,16 +405,16 @@ outcome_of(const local_run *run, double seconds)
                             .parameters = run->parameters,
                             .choice = run->choice.rules.reason,
                             .nodes = run->nodes,
-                            .dim = objective_dim(run->objective),
+                            .dim = p2p_objective_dim(run->objective),
                             .lost = failed_sites_count(&run->lost),
                             .failed = &run->failed,
-                            .optimum = run->optimum_value,
+                            .optimum = p2p_objective_optimum(run->objective),
                             .seconds = seconds,
-                            .measure = objective_measure(run->objective),
+                            .measure = p2p_objective_gap_kind(run->objective),
                             .times = run->times,
-                            .last = *monitor_last(run->monitor),
-                            .end = monitor_end(run->monitor) };
+                            .last = *p2p_monitor_last(run->monitor) };
 
+    p2p_monitor_result(run->monitor, NULL, &outcome.end);
     return outcome;
 }
 
@@ -461,13 +454,13 @@ report_solution(local_run *run, double seconds, double *x)
 {
     run_outcome outcome = outcome_of(run, seconds);
 
-    monitor_solution(run->monitor, x);
+    p2p_monitor_result(run->monitor, x, NULL);
     outcome.output = run->output != NULL && write_results(run, &outcome, x) ? run->output : NULL;
     if (run->saving.resume && outcome.last.resumed >= strtoul(p2p_swarm_get(run->swarm, "rounds"), NULL, 10))
         fprintf(stderr, "p2popt run: nothing left to do: the checkpoints are from round %u, and --rounds is %s\n",
                 (unsigned)outcome.last.resumed, p2p_swarm_get(run->swarm, "rounds"));
-    outcome.accuracy = objective_accuracy(run->objective, x);
-    objective_validate(run->objective, x, &outcome.validation_value, &outcome.validation_accuracy);
+    outcome.accuracy = p2p_objective_accuracy(run->objective, x);
+    p2p_objective_validate(run->objective, x, &outcome.validation_value, &outcome.validation_accuracy);
     run->missed = run_reached(&outcome) == 0;
     if (run->json)
         run_print_json(&outcome);
@@ -494,20 +487,20 @@ keep_failed_curve(local_run *run)
 static void
 conclude(local_run *run, p2p_status st, double seconds)
 {
-    const int solved = st == P2P_OK && monitor_finished(run->monitor) > 0;
-    double *x = calloc(objective_dim(run->objective), sizeof *x);
-    size_t count;
+    p2p_end end;
+    const int solved = p2p_monitor_result(run->monitor, NULL, &end) > 0 && st == P2P_OK;
+    double *x = calloc(p2p_objective_dim(run->objective), sizeof *x);
 
     add_lost_processes(run);
-    if (st == P2P_OK && !solved && in_processes(run) && monitor_end(run->monitor) != P2P_END_STOPPED)
+    if (st == P2P_OK && !solved && in_processes(run) && end != P2P_END_STOPPED)
         st = p2p_fail(P2P_EREFUSED, "no node has finished the run%s", run->first_loss);
-    run->end = st != P2P_OK ? P2P_END_FAILED : solved ? monitor_end(run->monitor) : P2P_END_STOPPED;
+    run->end = st != P2P_OK ? P2P_END_FAILED : solved ? end : P2P_END_STOPPED;
     keep_failed_curve(run);
     if (st != P2P_OK)
         dashboard_log(run->page.board, 0, NO_RANK, p2p_last_error());
     if (solved && run->profile != NULL)
-        is_written(run, run_profile_write(&run->times, run->profile, run->swarm,
-                                          objective_parts(run->objective, &count)[0]));
+        is_written(run,
+                   run_profile_write(&run->times, run->profile, run->swarm, local_objective_first(run->objective)));
     if (solved && x != NULL)
         report_solution(run, seconds, x);
     else
@@ -679,8 +672,8 @@ run(int argc, char **argv)
     failed_sites_clear(&run.lost);
     failed_sites_clear(&run.failed);
     failure_reasons_destroy(&run.reasons);
-    monitor_destroy(&run.monitor);
-    objective_destroy(&run.objective);
+    p2p_monitor_destroy(&run.monitor);
+    p2p_objective_destroy(&run.objective);
     p2p_swarm_destroy(&run.swarm);
     free(run.is_byzantine);
     if (st != P2P_OK)

@@ -34,14 +34,14 @@ run_reached(const run_outcome *o)
 }
 
 static void
-add_personal_value(json_t *object, const figures *f)
+add_personal_value(json_t *object, const p2p_round_figures *f)
 {
     if (!isnan(f->personal_value))
         json_object_set_new(object, "personal_value", json_number(f->personal_value));
 }
 
 json_t *
-run_round_json(const figures *f)
+run_round_json(const p2p_round_figures *f)
 {
     json_t *line =
         json_pack("{s:I, s:f, s:I, s:I, s:o, s:o, s:o, s:o, s:f, s:f, s:f}", "round", (json_int_t)f->round, "seconds",
@@ -56,7 +56,7 @@ run_round_json(const figures *f)
 }
 
 void
-run_print_round(FILE *out, const figures *f)
+run_print_round(FILE *out, const p2p_round_figures *f)
 {
     json_t *line = run_round_json(f);
 
@@ -91,7 +91,7 @@ run_end_name(p2p_end end)
 
 /* The measure for people, and in JSON. */
 static const char *
-measure_text(measure_kind which)
+measure_text(p2p_gap_kind which)
 {
     static const char *const texts[] = { "f - f*", "duality gap", "|z - z*|", "|z - P(z - F(z))|" };
 
@@ -99,7 +99,7 @@ measure_text(measure_kind which)
 }
 
 static const char *
-measure_name(measure_kind which)
+measure_name(p2p_gap_kind which)
 {
     static const char *const names[] = { "suboptimality", "duality-gap", "distance", "residual" };
 
@@ -133,7 +133,7 @@ run_print_json(const run_outcome *o)
 {
     static const char *const keys[] = { "method",  "compressor", "topology", "mixing", "aggregator",
                                         "problem", "data",       "shard",    "dtype",  "security" };
-    const figures *f = &o->last;
+    const p2p_round_figures *f = &o->last;
     json_t *object = json_object();
     int reached = run_reached(o);
 
@@ -175,11 +175,11 @@ run_print_json(const run_outcome *o)
 static void
 print_verdict(const run_outcome *o)
 {
-    const figures *f = &o->last;
+    const p2p_round_figures *f = &o->last;
     int reached = run_reached(o);
 
     if (reached >= 0)
-        printf("%s %s: ", o->measure == MEASURE_SUBOPTIMALITY ? "optimum" : "solution",
+        printf("%s %s: ", o->measure == P2P_GAP_SUBOPTIMALITY ? "optimum" : "solution",
                reached ? "reached" : "NOT reached");
     if (!isnan(f->gap))
         printf("%s = %.3g", measure_text(o->measure), f->gap);

@@ -3,7 +3,6 @@
 #define RUN_RESULTS_H
 
 #include "run/failed_sites.h"
-#include "run/monitor.h"
 #include "run/run_profile.h"
 
 #include <stdio.h>
@@ -17,10 +16,10 @@ typedef struct {
     double optimum, seconds;                      /* NaN: unknown; wall clock */
     double accuracy;                              /* of the solution, over all samples; NaN: no classes */
     double validation_value, validation_accuracy; /* over samples held out; NaN: none */
-    measure_kind measure;                         /* what last.gap is */
+    p2p_gap_kind measure;                         /* what last.gap is */
     run_profile times;                            /* zeros: nodes do not report them */
     const failed_sites *failed;
-    figures last;
+    p2p_round_figures last;
     p2p_end end;
     const char *choice; /* result and reason of --method auto; "": the user has named the method */
 } run_outcome;
@@ -32,8 +31,8 @@ int run_reached(const run_outcome *outcome);
 const char *run_end_name(p2p_end end);
 
 /** The object of one line of run.jsonl. */
-json_t *run_round_json(const figures *f);
-void run_print_round(FILE *out, const figures *f);
+json_t *run_round_json(const p2p_round_figures *f);
+void run_print_round(FILE *out, const p2p_round_figures *f);
 /** The lines of an earlier run's file, if there is one, up to the round `last`. */
 void run_keep_rounds(FILE *out, const char *path, uint32_t last);
 void run_print_json(const run_outcome *outcome);

@@ -6,7 +6,7 @@
 
 typedef struct {
     p2p_swarm *swarm;
-    p2p_problem **parts; /* the problems that this process has, in double precision */
+    p2p_problem *const *parts; /* the problems that this process has, in double precision */
     size_t count;
     const double *x; /* the solution */
     uint32_t rounds;

@@ -130,7 +130,7 @@ visit_named(const listing *self)
 static void
 visit_table(const listing *self)
 {
-    const int large = objective_dim(self->goal->objective) > NEWTON_DIM_MAX;
+    const int large = p2p_objective_dim(self->goal->objective) > NEWTON_DIM_MAX;
 
     visit_compressors(self, self->automatic);
     for (const candidate *c = table; c < table + sizeof table / sizeof *table; c++)

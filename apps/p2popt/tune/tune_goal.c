@@ -1,8 +1,9 @@
 #include "tune/tune_goal.h"
 
 #include "common/data_file.h"
+#include "common/known_optimum.h"
+#include "common/local_objective.h"
 #include "common/swarm_part.h"
-#include "optima/known_optimum.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -17,7 +18,7 @@ tune_goal_name(const tune_goal *self)
 
     if (self->kind != GOAL_GAP)
         return names[self->kind];
-    return self->average ? "consensus distance" : gaps[objective_measure(self->objective)];
+    return self->average ? "consensus distance" : gaps[p2p_objective_gap_kind(self->objective)];
 }
 
 static double
@@ -25,13 +26,13 @@ accuracy_at(const tune_goal *self, const double *x)
 {
     double value, accuracy;
 
-    objective_validate(self->objective, x, &value, &accuracy);
-    return isnan(accuracy) ? objective_accuracy(self->objective, x) : accuracy;
+    p2p_objective_validate(self->objective, x, &value, &accuracy);
+    return isnan(accuracy) ? p2p_objective_accuracy(self->objective, x) : accuracy;
 }
 
 /* No node has the mean. The mean of f over the iterates is at most `spread` above f at the mean. */
 double
-tune_goal_measure(const tune_goal *self, const figures *round, const double *mean)
+tune_goal_measure(const tune_goal *self, const p2p_round_figures *round)
 {
     const double spread = self->smoothness / 2 * pow(round->consensus_distance, 2) / (double)round->nodes;
 
@@ -39,7 +40,7 @@ tune_goal_measure(const tune_goal *self, const figures *round, const double *mea
     case GOAL_GAP:
         return self->average ? round->consensus_distance : round->gap + spread;
     case GOAL_ACCURACY:
-        return accuracy_at(self, mean);
+        return accuracy_at(self, round->x);
     case GOAL_TOLERANCE:
         return round->residual;
     default:
@@ -56,7 +57,7 @@ tune_goal_is_met(const tune_goal *self, double measure)
 /* ---- opening */
 
 static p2p_status
-leave_out_byzantine(tune_goal *self, const tune_request *request)
+open_objective(tune_goal *self, const tune_request *request)
 {
     p2p_status st = P2P_OK;
 
@@ -64,16 +65,13 @@ leave_out_byzantine(tune_goal *self, const tune_request *request)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", request->nodes);
     if (request->byzantine != NULL)
         st = p2p_byzantine_nodes(request->byzantine, request->nodes, self->byzantine);
-    for (size_t rank = 0; rank < request->nodes && st == P2P_OK; rank++)
-        if (self->byzantine[rank])
-            objective_leave(self->objective, rank);
-    return st;
+    return st == P2P_OK ? local_objective_new(&self->objective, request->swarm, request->nodes, self->byzantine) : st;
 }
 
 static p2p_status
 find_constants(tune_goal *self)
 {
-    p2p_problem **parts = objective_parts(self->objective, &self->honest);
+    p2p_problem *const *parts = p2p_objective_problems(self->objective, &self->honest);
     p2p_status st = P2P_OK;
 
     self->first = parts[0];
@@ -91,8 +89,9 @@ find_constants(tune_goal *self)
 static p2p_status
 prepare_gap(tune_goal *self, const tune_request *request)
 {
-    const p2p_status st = known_optimum(request->optimum, request->swarm, self->objective, &self->optimum);
-    const int known = !isnan(self->optimum) || self->average || objective_is_game(self->objective);
+    const p2p_status st = known_optimum(request->optimum, request->swarm, self->objective);
+    const int known =
+        !isnan(p2p_objective_optimum(self->objective)) || self->average || local_objective_is_game(self->objective);
 
     if (st == P2P_OK && !known && self->kind == GOAL_GAP)
         return p2p_fail(P2P_ENOTSUP,
@@ -107,13 +106,13 @@ prepare_gap(tune_goal *self, const tune_request *request)
 static p2p_status
 measure_start(tune_goal *self)
 {
-    const size_t dim = objective_dim(self->objective);
+    const size_t dim = p2p_objective_dim(self->objective);
     double *x = calloc(dim, sizeof *x);
     p2p_status st = x != NULL ? p2p_problem_start(self->first, (p2p_vec){ x, dim, P2P_F64 })
                               : p2p_fail(P2P_ENOMEM, "no memory for %zu entries", dim);
 
     if (st == P2P_OK && self->kind == GOAL_NONE)
-        st = objective_value(self->objective, x, &self->initial);
+        st = p2p_objective_value(self->objective, x, &self->initial);
     if (st == P2P_OK && self->kind == GOAL_ACCURACY && isnan(accuracy_at(self, x)))
         st = p2p_fail(P2P_EINVAL, "--accuracy: problem %s has no classes: use --gap or --loss",
                       p2p_problem_spec(self->first));
@@ -126,14 +125,13 @@ tune_goal_open(tune_goal *self, tune_request *request)
 {
     p2p_status st;
 
-    *self = (tune_goal){ .kind = request->goal, .target = request->target, .optimum = NAN };
+    *self = (tune_goal){ .kind = request->goal, .target = request->target };
     if ((st = data_file_prepare(request->swarm, &request->nodes)) != P2P_OK ||
         (st = swarm_part_count(request->swarm, &request->nodes)) != P2P_OK ||
-        (st = objective_new(&self->objective, request->swarm, request->nodes)) != P2P_OK ||
-        (st = leave_out_byzantine(self, request)) != P2P_OK || (st = find_constants(self)) != P2P_OK)
+        (st = open_objective(self, request)) != P2P_OK || (st = find_constants(self)) != P2P_OK)
         return st;
     if ((self->kind == GOAL_LOSS || self->kind == GOAL_ACCURACY) &&
-        (self->average || objective_is_game(self->objective)))
+        (self->average || local_objective_is_game(self->objective)))
         return p2p_fail(P2P_EINVAL, "problem %s is a game or an average: expected the goal --gap or --tolerance",
                         p2p_problem_spec(self->first));
     if (self->kind == GOAL_TOLERANCE && (p2p_problem_flags(self->first) & P2P_PROBLEM_NETWORK))
@@ -146,7 +144,7 @@ tune_goal_open(tune_goal *self, tune_request *request)
 void
 tune_goal_close(tune_goal *self)
 {
-    objective_destroy(&self->objective);
+    p2p_objective_destroy(&self->objective);
     free(self->byzantine);
     self->byzantine = NULL;
 }

@@ -2,17 +2,15 @@
 #ifndef TUNE_GOAL_H
 #define TUNE_GOAL_H
 
-#include "run/monitor.h"
 #include "tune/tune_request.h"
 
 typedef struct {
     goal_kind kind; /* GOAL_NONE: f* is unknown, and the request has no goal */
     double target;
-    objective *objective;     /* of the honest nodes */
+    p2p_objective *objective; /* of the honest nodes */
     p2p_problem *first;       /* function of one honest node */
     unsigned char *byzantine; /* flag of each node */
     size_t honest;
-    double optimum;    /* f*; NaN: unknown */
     double initial;    /* f(x_0), for GOAL_NONE */
     double smoothness; /* largest L of a node; 0: unknown */
     int average;       /* the nodes only average their vectors */
@@ -24,8 +22,8 @@ void tune_goal_close(tune_goal *self);
 
 /** Returns the name of the measure, such as "f - f*". */
 const char *tune_goal_name(const tune_goal *self);
-/** Returns the measure after a round, or NaN. mean: of the iterates. */
-double tune_goal_measure(const tune_goal *self, const figures *round, const double *mean);
+/** Returns the measure after a round, or NaN. */
+double tune_goal_measure(const tune_goal *self, const p2p_round_figures *round);
 /** Returns 1 if the measure meets the target. */
 int tune_goal_is_met(const tune_goal *self, double measure);
 

@@ -80,7 +80,7 @@ tune_report_json(const tuner *search)
     return json_pack("{s:s, s:o, s:s, s:s, s:I, s:I, s:b, s:o, s:o, s:o}", "measure", tune_goal_name(&search->goal),
                      "target", json_number(search->goal.target), "minimise", request->by_bits ? "bits" : "seconds",
                      "transport", request->transport, "nodes", (json_int_t)request->nodes, "dimension",
-                     (json_int_t)objective_dim(search->goal.objective), "complete", search->complete, "best",
+                     (json_int_t)p2p_objective_dim(search->goal.objective), "complete", search->complete, "best",
                      search->best != NULL ? trial_json(search->best) : json_null(), "swarm",
                      search->best != NULL ? best_keys(search) : json_null(), "trials", trials);
 }

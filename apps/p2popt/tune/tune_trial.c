@@ -1,6 +1,7 @@
 #include "tune/tune_trial.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { MEASURES_PER_OCTAVE = 32 };
@@ -10,7 +11,7 @@ typedef struct {
     const tune_request *request;
     const tune_goal *goal;
     trial_limits limits;
-    monitor *monitor;
+    p2p_monitor *monitor;
     double deadline; /* of command_cpu_clock */
     volatile int decided;
 } watch;
@@ -25,23 +26,24 @@ decide(watch *self, trial_end end)
 }
 
 static int
-has_reached(const watch *self, const figures *round)
+has_reached(const watch *self, const p2p_round_figures *round)
 {
+    p2p_end end;
+
     if (self->goal->kind == GOAL_TOLERANCE)
-        return monitor_end(self->monitor) == P2P_END_TOLERANCE &&
-               monitor_finished(self->monitor) == self->goal->honest;
+        return p2p_monitor_result(self->monitor, NULL, &end) == self->goal->honest && end == P2P_END_TOLERANCE;
     return round->nodes == self->goal->honest && tune_goal_is_met(self->goal, self->trial->measure);
 }
 
 static void
-on_round(void *user, const figures *round)
+on_round(void *user, const p2p_round_figures *round)
 {
     watch *self = user;
     tune_trial *trial = self->trial;
 
     if (self->decided)
         return;
-    trial->measure = tune_goal_measure(self->goal, round, monitor_mean(self->monitor));
+    trial->measure = tune_goal_measure(self->goal, round);
     trial->seconds = round->seconds;
     trial->bits = round->bits;
     trial->rounds = round->round;
@@ -94,7 +96,7 @@ on_report(void *user, const p2p_report *report)
         note_parameters(self->trial, report->parameters);
     if (is_cut_off(self, report))
         decide(self, TRIAL_SILENT);
-    monitor_report(self->monitor, report);
+    p2p_monitor_report(self->monitor, report);
     if (*self->limits.stop)
         decide(self, TRIAL_STOPPED);
     else if (self->trial->rounds > 0 && command_cpu_clock() > self->deadline)
@@ -118,7 +120,8 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     const p2p_swarm *swarm = self->request->swarm;
     const p2p_dtype type = strcmp(p2p_swarm_get(swarm, "dtype"), "f32") == 0 ? P2P_F32 : P2P_F64;
 
-    return objective_new_part(self->goal->objective, swarm, rank, type, out);
+    return p2p_problem_new(out, p2p_swarm_get(swarm, "problem"), p2p_objective_shard(self->goal->objective, rank),
+                           type, rank, self->request->nodes, strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));
 }
 
 /* An attack may change the data, so its nodes read their own copies. */
@@ -157,21 +160,20 @@ tune_trial_run(tune_trial *self, const tune_request *request, const tune_goal *g
 {
     watch w = { self, request, goal, limits, .deadline = command_cpu_clock() + limits.cpu_seconds };
     const int needs_f = goal->kind != GOAL_ACCURACY && goal->kind != GOAL_TOLERANCE;
-    const monitor_config config = { .nodes = request->nodes,
-                                    .dim = objective_dim(goal->objective),
-                                    .type = P2P_F64,
-                                    .ignored = goal->byzantine,
-                                    .objective = needs_f ? goal->objective : NULL,
-                                    .optimum = goal->optimum,
-                                    .on_round = on_round,
-                                    .user = &w };
-    p2p_status st = monitor_new(&w.monitor, &config);
+    const p2p_monitor_config config = { .size = sizeof config,
+                                        .nodes = request->nodes,
+                                        .dim = p2p_objective_dim(goal->objective),
+                                        .ignored = goal->byzantine,
+                                        .objective = needs_f ? goal->objective : NULL,
+                                        .on_round = on_round,
+                                        .user = &w };
+    p2p_status st = p2p_monitor_new(&w.monitor, &config);
 
     *self = (tune_trial){ .choice = self->choice, .measure = NAN, .seconds = NAN, .bits = NAN };
     if (st == P2P_OK && (st = simulate(&w)) != P2P_OK && !w.decided) {
         self->end = end_of_error(st);
         self->message = text_from(p2p_last_error());
     }
-    monitor_destroy(&w.monitor);
+    p2p_monitor_destroy(&w.monitor);
     return st == P2P_ENOMEM ? st : P2P_OK;
 }

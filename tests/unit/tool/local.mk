@@ -3,21 +3,12 @@ tool_progress_sources = apps/p2popt/common/command.c apps/p2popt/common/json_out
 # Parts of the tool, with the installed library alone.
 check_PROGRAMS += check_tool
 TESTS += check_tool
-check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/check_failure_reasons.c %D%/check_monitor.c %D%/check_output_file.c %D%/check_plan.c %D%/check_report_pipe.c \
-	apps/p2popt/common/data_file.c $(tool_progress_sources) \
-	apps/p2popt/optima/equilibrium.c apps/p2popt/run/failure_reasons.c apps/p2popt/run/iterates.c apps/p2popt/run/monitor.c apps/p2popt/optima/objective.c apps/p2popt/optima/optimum.c apps/p2popt/optima/proximal_optimum.c \
+check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/check_failure_reasons.c %D%/check_output_file.c %D%/check_plan.c %D%/check_report_interval.c %D%/check_report_pipe.c \
+	$(tool_progress_sources) \
+	apps/p2popt/run/failure_reasons.c \
 	apps/p2popt-lab/gof/gof_domain.c apps/p2popt-lab/gof/gof_statistic.c apps/p2popt-lab/plan/plan_search.c apps/p2popt-lab/plan/step_model.c \
 	apps/p2popt/operate/log_level.c apps/p2popt/operate/node_health.c apps/p2popt/web/dashboard.c apps/p2popt/web/swarm_view.c \
 	apps/p2popt/common/output_file.c apps/p2popt/run/report_pipe.c
 check_tool_CPPFLAGS = $(unit_cppflags) $(tool_cppflags) -I$(top_srcdir)/apps/p2popt-lab
 check_tool_CFLAGS = $(unit_cflags) $(JANSSON_CFLAGS)
-check_tool_LDADD = libunit.la libp2popt.la libos.la $(LAPACKE_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
-
-# The tool's reference solver, against the known optima in share/optima.
-check_PROGRAMS += check_optimum
-TESTS += check_optimum
-check_optimum_SOURCES = %D%/check_optimum.c apps/p2popt/optima/optimum.c apps/p2popt/optima/optimum.h \
-	apps/p2popt/optima/proximal_optimum.c apps/p2popt/optima/proximal_optimum.h $(tool_progress_sources)
-check_optimum_CPPFLAGS = $(unit_cppflags) -I$(top_srcdir)/apps/p2popt $(os_cppflags)
-check_optimum_CFLAGS = $(unit_cflags) $(JANSSON_CFLAGS)
-check_optimum_LDADD = $(unit_ldadd) $(JANSSON_LIBS)
+check_tool_LDADD = libunit.la libp2popt.la libos.la $(JANSSON_LIBS) $(CHECK_LIBS)

@@ -1,4 +1,4 @@
-#include "run/iterates.h"
+#include "sim/iterates.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -6,40 +6,40 @@
 
 enum { ROWS_MAX = 1024 };
 
-struct iterates {
+struct p2pi_iterates {
     size_t rows, dim;
     double squares; /* of the distances of the iterates from their rows */
     double *means;  /* rows x dim */
     double count[]; /* iterates in each row */
 };
 
-iterates *
-iterates_new(size_t nodes, size_t dim)
+p2pi_iterates *
+p2pi_iterates_new(size_t nodes, size_t dim)
 {
     const size_t rows = nodes < ROWS_MAX ? nodes : ROWS_MAX;
-    iterates *self = calloc(1, sizeof *self + rows * (dim + 1) * sizeof(double));
+    p2pi_iterates *self = calloc(1, sizeof *self + rows * (dim + 1) * sizeof(double));
 
     if (self != NULL)
-        *self = (iterates){ .rows = rows, .dim = dim, .means = self->count + rows };
+        *self = (p2pi_iterates){ .rows = rows, .dim = dim, .means = self->count + rows };
     return self;
 }
 
 void
-iterates_clear(iterates *self)
+p2pi_iterates_clear(p2pi_iterates *self)
 {
     self->squares = 0;
     memset(self->count, 0, self->rows * sizeof *self->count);
 }
 
 static p2p_vec
-row_at(const iterates *self, size_t i)
+row_at(const p2pi_iterates *self, size_t i)
 {
     return (p2p_vec){ self->means + i * self->dim, self->dim, P2P_F64 };
 }
 
 /* This is the update of Welford, Technometrics 4(3), 1962. */
 void
-iterates_add(iterates *self, size_t rank, p2p_view x, int again)
+p2pi_iterates_add(p2pi_iterates *self, size_t rank, p2p_view x, int again)
 {
     const p2p_vec row = row_at(self, rank % self->rows);
     const double count = self->count[rank % self->rows] += !again;
@@ -56,7 +56,7 @@ iterates_add(iterates *self, size_t rank, p2p_view x, int again)
 }
 
 double
-iterates_mean(const iterates *self, double *mean)
+p2pi_iterates_mean(const p2pi_iterates *self, double *mean)
 {
     const p2p_vec y = { mean, self->dim, P2P_F64 };
     double count = 0, squares = self->squares;

@@ -3,9 +3,11 @@
  * others not are kept open, in ascending order, each with the iterates that are in. A round that every node still
  * in the run has reported is measured and closed.
  */
-#include "run/monitor.h"
+#include "base/sized.h"
+#include "sim/iterates.h"
+#include "solve/objective_state.h"
 
-#include "run/iterates.h"
+#include <p2popt/monitor.h>
 
 #include <math.h>
 #include <stdlib.h>
@@ -16,19 +18,19 @@ typedef struct open_round {
     uint32_t round;
     size_t count, going; /* nodes that have reported it; those of them that will report further rounds */
     unsigned char *in;   /* a flag a node */
-    iterates *iterates;
-    figures sums;
+    p2pi_iterates *iterates;
+    p2p_round_figures sums;
 } open_round;
 
-struct monitor {
-    monitor_config config;
+struct p2p_monitor {
+    p2p_monitor_config config;
     open_round *open, *spare;
     unsigned char *lost, *ended;
     size_t going, finished; /* nodes that will report further rounds; that have sent their last report */
-    iterates *final;
+    p2pi_iterates *final;
     double *mean;
     p2p_end end;
-    figures last;
+    p2p_round_figures last;
 };
 
 static void
@@ -44,42 +46,70 @@ free_rounds(open_round *round)
     }
 }
 
-uint32_t
-monitor_every(uint32_t rounds, uint32_t every, double seconds)
+/* The sums over the reports are 0. */
+static p2p_round_figures
+unmeasured(const p2p_monitor *self)
 {
-    const double spared = ceil((double)rounds / 10 * fmin(seconds, 1));
+    return (p2p_round_figures){ .size = sizeof(p2p_round_figures),
+                                .x = self->mean,
+                                .value = NAN,
+                                .gap = NAN,
+                                .consensus_distance = NAN,
+                                .residual = NAN,
+                                .accuracy = NAN,
+                                .validation_value = NAN,
+                                .validation_accuracy = NAN };
+}
 
-    return spared > every ? (uint32_t)spared : every;
+static p2p_status
+take_config(p2p_monitor_config *own, const p2p_monitor_config *given)
+{
+    const p2p_status st =
+        p2pi_sized_read("p2p_monitor_config", given, P2PI_SIZE_WITH(p2p_monitor_config, user), own, sizeof *own);
+
+    if (st != P2P_OK)
+        return st;
+    if (own->nodes == 0 || own->dim == 0)
+        return p2p_fail(P2P_EINVAL, "monitor: %zu nodes of dimension %zu: expected numbers from 1", own->nodes,
+                        own->dim);
+    if (own->objective != NULL && p2p_objective_dim(own->objective) != own->dim)
+        return p2p_fail(P2P_EINVAL, "monitor: dimension %zu: expected the %zu of the objective", own->dim,
+                        p2p_objective_dim(own->objective));
+    return P2P_OK;
 }
 
 p2p_status
-monitor_new(monitor **out, const monitor_config *config)
+p2p_monitor_new(p2p_monitor **out, const p2p_monitor_config *given)
 {
-    monitor *self = calloc(1, sizeof *self);
+    p2p_monitor_config config;
+    p2p_monitor *self;
+    const p2p_status st = take_config(&config, given);
 
     *out = NULL;
-    if (self == NULL)
+    if (st != P2P_OK)
+        return st;
+    if ((self = calloc(1, sizeof *self)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory to watch the run");
-    self->config = *config;
-    self->going = config->nodes;
-    for (size_t rank = 0; config->ignored != NULL && rank < config->nodes; rank++)
-        self->going -= config->ignored[rank] != 0;
-    self->last =
-        (figures){ .value = NAN, .gap = NAN, .personal_value = NAN, .consensus_distance = NAN, .residual = NAN };
-    self->lost = calloc(config->nodes, 1);
-    self->ended = calloc(config->nodes, 1);
-    self->final = iterates_new(config->nodes, config->dim);
-    self->mean = calloc(config->dim, sizeof(double));
+    self->config = config;
+    self->going = config.nodes;
+    for (size_t rank = 0; config.ignored != NULL && rank < config.nodes; rank++)
+        self->going -= config.ignored[rank] != 0;
+    self->lost = calloc(config.nodes, 1);
+    self->ended = calloc(config.nodes, 1);
+    self->final = p2pi_iterates_new(config.nodes, config.dim);
+    self->mean = calloc(config.dim, sizeof(double));
     if (self->lost == NULL || self->ended == NULL || self->final == NULL || self->mean == NULL) {
-        monitor_destroy(&self);
-        return p2p_fail(P2P_ENOMEM, "no memory to watch %zu nodes of dimension %zu", config->nodes, config->dim);
+        p2p_monitor_destroy(&self);
+        return p2p_fail(P2P_ENOMEM, "no memory to watch %zu nodes of dimension %zu", config.nodes, config.dim);
     }
+    self->last = unmeasured(self);
+    self->last.personal_value = NAN;
     *out = self;
     return P2P_OK;
 }
 
 void
-monitor_destroy(monitor **self)
+p2p_monitor_destroy(p2p_monitor **self)
 {
     if (*self == NULL)
         return;
@@ -95,19 +125,19 @@ monitor_destroy(monitor **self)
 
 /* A cleared round, from the spare ones if there is one. */
 static open_round *
-take_round(monitor *self)
+take_round(p2p_monitor *self)
 {
     open_round *round = self->spare;
 
     if (round != NULL) {
         self->spare = round->next;
         memset(round->in, 0, self->config.nodes);
-        iterates_clear(round->iterates);
+        p2pi_iterates_clear(round->iterates);
     } else {
         if ((round = calloc(1, sizeof *round)) == NULL)
             return NULL;
         round->in = calloc(self->config.nodes, 1);
-        round->iterates = iterates_new(self->config.nodes, self->config.dim);
+        round->iterates = p2pi_iterates_new(self->config.nodes, self->config.dim);
         if (round->in == NULL || round->iterates == NULL) {
             round->next = NULL;
             free_rounds(round);
@@ -115,13 +145,13 @@ take_round(monitor *self)
         }
     }
     round->count = round->going = 0;
-    round->sums = (figures){ .residual = NAN };
+    round->sums = unmeasured(self);
     return round;
 }
 
 /* The open round of that number, opened if need be; NULL: no memory, or the round is closed already. */
 static open_round *
-find_round(monitor *self, uint32_t number)
+find_round(p2p_monitor *self, uint32_t number)
 {
     open_round **at = &self->open, *round;
 
@@ -140,19 +170,21 @@ find_round(monitor *self, uint32_t number)
 }
 
 static void
-measure_quality(const monitor *self, figures *f)
+evaluate(const p2p_monitor_config *config, p2p_round_figures *f)
 {
-    f->accuracy = f->validation_value = f->validation_accuracy = NAN;
-    if (self->config.objective == NULL || !self->config.quality)
+    if (p2p_objective_value(config->objective, f->x, &f->value) != P2P_OK)
+        f->value = NAN;
+    f->gap = p2pi_objective_gap(config->objective, f->x, f->value);
+    if (!config->quality)
         return;
-    f->accuracy = objective_accuracy(self->config.objective, self->mean);
-    objective_validate(self->config.objective, self->mean, &f->validation_value, &f->validation_accuracy);
+    f->accuracy = p2p_objective_accuracy(config->objective, f->x);
+    p2p_objective_validate(config->objective, f->x, &f->validation_value, &f->validation_accuracy);
 }
 
 static void
-measure(monitor *self, const open_round *round)
+measure(p2p_monitor *self, const open_round *round)
 {
-    figures *f = &self->last;
+    p2p_round_figures *f = &self->last;
     double count = (double)round->count;
 
     *f = round->sums;
@@ -163,20 +195,15 @@ measure(monitor *self, const open_round *round)
     f->bytes /= count;
     f->nominal /= count;
     f->vectors /= count;
-    f->consensus_distance = iterates_mean(round->iterates, self->mean);
-    if (self->config.objective == NULL || objective_value(self->config.objective, self->mean, &f->value) != P2P_OK)
-        f->value = NAN;
-    if (self->config.objective != NULL && objective_is_game(self->config.objective))
-        f->gap = objective_error(self->config.objective, self->mean);
-    else
-        f->gap = f->value - self->config.optimum;
-    measure_quality(self, f);
+    f->consensus_distance = p2pi_iterates_mean(round->iterates, self->mean);
+    if (self->config.objective != NULL)
+        evaluate(&self->config, f);
     if (self->config.on_round != NULL)
         self->config.on_round(self->config.user, f);
 }
 
 static int
-has_survivors(const monitor *self, const open_round *round)
+has_survivors(const p2p_monitor *self, const open_round *round)
 {
     for (size_t rank = 0; rank < self->config.nodes; rank++)
         if (round->in[rank] && !self->lost[rank])
@@ -185,7 +212,7 @@ has_survivors(const monitor *self, const open_round *round)
 }
 
 static int
-has_whole_round(const monitor *self)
+has_whole_round(const p2p_monitor *self)
 {
     const open_round *round = self->open;
 
@@ -196,7 +223,7 @@ has_whole_round(const monitor *self)
 
 /* Rounds close in order. If a later round is whole, the missing nodes have skipped the earlier ones. */
 static void
-close_whole_rounds(monitor *self)
+close_whole_rounds(p2p_monitor *self)
 {
     while (has_whole_round(self)) {
         open_round *round = self->open;
@@ -210,11 +237,11 @@ close_whole_rounds(monitor *self)
 }
 
 static void
-add_report(monitor *self, open_round *round, const p2p_report *report)
+add_report(p2p_monitor *self, open_round *round, const p2p_report *report)
 {
-    figures *sums = &round->sums;
+    p2p_round_figures *sums = &round->sums;
 
-    iterates_add(round->iterates, report->rank, report->x, round->in[report->rank]);
+    p2pi_iterates_add(round->iterates, report->rank, report->x, round->in[report->rank]);
     if (round->in[report->rank])
         return;
     round->in[report->rank] = 1;
@@ -234,7 +261,7 @@ add_report(monitor *self, open_round *round, const p2p_report *report)
 
 /* A node that will not report again: no round waits for it. */
 static void
-leave(monitor *self, size_t rank, unsigned char *flags)
+leave(p2p_monitor *self, size_t rank, unsigned char *flags)
 {
     if (self->lost[rank] || self->ended[rank])
         return;
@@ -245,35 +272,27 @@ leave(monitor *self, size_t rank, unsigned char *flags)
 }
 
 static void
-finish(monitor *self, const p2p_report *report)
+finish(p2p_monitor *self, const p2p_report *report)
 {
     if (self->lost[report->rank] || self->ended[report->rank])
         return;
-    iterates_add(self->final, report->rank, report->x, 0);
+    p2pi_iterates_add(self->final, report->rank, report->x, 0);
     leave(self, report->rank, self->ended);
     self->finished++;
     self->end = report->end;
 }
 
-static int
-is_ignored(const monitor *self, size_t rank)
-{
-    return self->config.ignored != NULL && self->config.ignored[rank];
-}
-
-void
-monitor_report(monitor *self, const p2p_report *report)
+static void
+take_report(p2p_monitor *self, const p2p_report *report)
 {
     open_round *round;
 
-    if (report->rank >= self->config.nodes || is_ignored(self, report->rank))
-        return;
     if (report->end == P2P_END_FAILED)
         leave(self, report->rank, self->lost);
     else if (report->x.data == NULL) { /* stopped before the first round */
         leave(self, report->rank, self->ended);
         self->end = report->end;
-    } else if (report->x.dim == self->config.dim) {
+    } else {
         if ((round = find_round(self, report->round)) != NULL)
             add_report(self, round, report);
         if (report->end != P2P_END_NONE)
@@ -282,41 +301,38 @@ monitor_report(monitor *self, const p2p_report *report)
     close_whole_rounds(self);
 }
 
-void
-monitor_lose(monitor *self, size_t rank, double optimum_without)
+p2p_status
+p2p_monitor_report(p2p_monitor *self, const p2p_report *given)
 {
-    leave(self, rank, self->lost);
-    self->config.optimum = optimum_without;
-    close_whole_rounds(self);
+    const p2p_monitor_config *config = &self->config;
+    p2p_report report;
+    const p2p_status st =
+        p2pi_sized_read("p2p_report", given, P2PI_SIZE_WITH(p2p_report, personal_value), &report, sizeof report);
+
+    if (st != P2P_OK)
+        return st;
+    if (report.rank >= config->nodes)
+        return p2p_fail(P2P_EINVAL, "monitor: report of node %zu: expected 0 to %zu", report.rank, config->nodes - 1);
+    if (report.end != P2P_END_FAILED && report.x.data != NULL && report.x.dim != config->dim)
+        return p2p_fail(P2P_EINVAL, "monitor: node %zu reports %zu entries: expected %zu", report.rank, report.x.dim,
+                        config->dim);
+    if (config->ignored == NULL || !config->ignored[report.rank])
+        take_report(self, &report);
+    return P2P_OK;
 }
 
-const figures *
-monitor_last(const monitor *self)
+const p2p_round_figures *
+p2p_monitor_last(const p2p_monitor *self)
 {
     return &self->last;
 }
 
-const double *
-monitor_mean(const monitor *self)
-{
-    return self->mean;
-}
-
-p2p_end
-monitor_end(const monitor *self)
-{
-    return self->end;
-}
-
 size_t
-monitor_finished(const monitor *self)
+p2p_monitor_result(const p2p_monitor *self, double *x, p2p_end *end)
 {
+    if (x != NULL)
+        p2pi_iterates_mean(self->final, x);
+    if (end != NULL)
+        *end = self->end;
     return self->finished;
-}
-
-int
-monitor_solution(const monitor *self, double *mean)
-{
-    iterates_mean(self->final, mean);
-    return self->finished > 0;
 }

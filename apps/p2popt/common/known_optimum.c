@@ -1,7 +1,6 @@
-#include "optima/known_optimum.h"
+#include "common/known_optimum.h"
 
-#include "optima/equilibrium.h"
-#include "optima/optimum.h"
+#include "common/local_objective.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -21,20 +20,19 @@ check_entries(const char *path, const p2p_array *x)
     return P2P_OK;
 }
 
-/* f at the minimiser in a file; a game's solution is kept. */
 static p2p_status
-value_at_file(const char *path, objective *f, double *value)
+read_solution(const char *path, p2p_objective *f)
 {
     p2p_array x;
     p2p_status st = p2p_array_read(&x, path);
 
     if (st != P2P_OK)
         return st;
-    if (x.type != P2P_F64 || x.rows * x.cols != objective_dim(f))
+    if (x.type != P2P_F64 || x.rows * x.cols != p2p_objective_dim(f))
         st = p2p_fail(P2P_EINVAL, "%s: %zu entries of %s; the minimiser has %zu of f64", path, x.rows * x.cols,
-                      p2p_dtype_name(x.type), objective_dim(f));
+                      p2p_dtype_name(x.type), p2p_objective_dim(f));
     else if ((st = check_entries(path, &x)) == P2P_OK)
-        st = objective_is_game(f) ? objective_know(f, x.data) : objective_value(f, x.data, value);
+        st = p2p_objective_set_solution(f, x.data);
     p2p_array_clear(&x);
     return st;
 }
@@ -85,65 +83,58 @@ find_shipped(const p2p_swarm *swarm, const char *spec, char *path, size_t cap)
     return p2p_data_locate(path, cap, relative) == P2P_OK;
 }
 
-/* ---- the reference solver */
+/* ---- the solver */
 
 /* A game without a set has one solution if its derivative is regular. */
-static void
-solve_game(objective *f)
+static int
+has_one_solution(const p2p_objective *f)
 {
-    size_t count, dim = objective_dim(f);
-    p2p_problem **parts = objective_parts(f, &count);
-    double residual, *x;
+    size_t count;
+    p2p_problem *const *parts = p2p_objective_problems(f, &count);
 
-    objective_know(f, NULL);
-    if (count == 0 || (p2p_problem_flags(parts[0]) & P2P_PROBLEM_PROX) || (x = calloc(dim, sizeof *x)) == NULL)
-        return;
-    if (equilibrium_solve(parts, count, SOLVER_UNLIMITED, x, &residual) == P2P_OK)
-        objective_know(f, x);
-    free(x);
+    if (local_objective_is_game(f))
+        return !(p2p_problem_flags(parts[0]) & P2P_PROBLEM_PROX);
+    for (size_t i = 0; i < count; i++) {
+        double smoothness, convexity;
+
+        if (p2p_problem_constants(parts[i], &smoothness, &convexity) != P2P_OK || !(convexity > 0))
+            return 0;
+    }
+    return 1;
 }
 
-static double
-solve(objective *f)
+/* If the solver fails, the run continues without a solution. */
+static void
+solve(p2p_objective *f)
 {
-    size_t count, dim = objective_dim(f);
-    p2p_problem **parts = objective_parts(f, &count);
-    double value = NAN, *x;
+    const size_t dim = p2p_objective_dim(f);
+    double *x;
 
-    if (objective_is_game(f)) {
-        solve_game(f);
-        return NAN;
-    }
-    if (dim > SOLVER_MOST || !parts_are_strongly_convex(parts, count) || (x = calloc(dim, sizeof *x)) == NULL)
-        return NAN;
-    if (optimum_solve(parts, count, SOLVER_UNLIMITED, x, &value) != P2P_OK)
-        value = NAN;
+    if (dim > SOLVER_MOST || !has_one_solution(f) || (x = calloc(dim, sizeof *x)) == NULL)
+        return;
+    if (local_objective_solve(f, (p2p_solver_config){ 0 }, x, NULL) == P2P_OK)
+        p2p_objective_set_solution(f, x);
     free(x);
-    return value;
 }
 
 p2p_status
-known_optimum(const char *wish, const p2p_swarm *swarm, objective *f, double *value)
+known_optimum(const char *wish, const p2p_swarm *swarm, p2p_objective *f)
 {
-    size_t count;
     char path[4096];
 
-    *value = NAN;
     if (strcmp(wish, "none") == 0)
         return P2P_OK;
     if (strcmp(wish, "auto") != 0)
-        return value_at_file(wish, f, value);
-    if (find_shipped(swarm, p2p_problem_spec(objective_parts(f, &count)[0]), path, sizeof path))
-        return value_at_file(path, f, value);
-    *value = solve(f);
+        return read_solution(wish, f);
+    if (find_shipped(swarm, p2p_problem_spec(local_objective_first(f)), path, sizeof path))
+        return read_solution(path, f);
+    solve(f);
     return P2P_OK;
 }
 
-double
-known_optimum_without(const char *wish, objective *f)
+void
+known_optimum_renew(const char *wish, p2p_objective *f)
 {
     if (strcmp(wish, "auto") == 0)
-        return solve(f);
-    objective_know(f, NULL);
-    return NAN;
+        solve(f);
 }

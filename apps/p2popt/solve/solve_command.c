@@ -2,13 +2,11 @@
 #include "commands.h"
 #include "common/data_file.h"
 #include "common/json_output.h"
+#include "common/local_objective.h"
 #include "common/output_file.h"
 #include "common/progress.h"
 #include "model/model_file.h"
-#include "optima/equilibrium.h"
-#include "optima/optimum.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <math.h>
 #include <stdio.h>
@@ -48,22 +46,20 @@ typedef struct {
     const char *problem, *data, *shard, *output;
     size_t nodes;
     uint64_t seed;
-    solver_limits limits;
+    p2p_solver_config limits;
     int json, check;
 } request;
 
 /* A problem per node, on its shard, and what is found. */
 typedef struct {
-    p2p_data *whole, **shards;
-    p2p_problem **parts;
-    p2p_data *held_out; /* rows for validation, and the problem on them; NULL: none */
-    p2p_problem *unseen;
+    p2p_data *whole;
+    p2p_objective *objective;
+    p2p_problem *const *parts;
     size_t count, dim;
-    double *x, *g, *work;
-    double value, smoothness, convexity, accuracy, validation; /* NaN: none */
-    double residual;                                           /* |x - prox(x - g)| */
+    double *x;
+    p2p_solver_result found;
+    double smoothness, convexity, accuracy, validation; /* NaN: none */
     double seconds;
-    solver_limits limits;
 } solution;
 
 static request
@@ -93,7 +89,7 @@ read_request(int argc, char **argv)
             r.seed = (uint64_t)command_integer(&solve_command, "seed", optarg, 0, INT64_MAX);
             break;
         case OPTION_ITERATIONS:
-            r.limits.iterations = (int)command_integer(&solve_command, "iterations", optarg, 1, 1000000000);
+            r.limits.iterations = (uint32_t)command_integer(&solve_command, "iterations", optarg, 1, 1000000000);
             break;
         case OPTION_TOLERANCE:
             r.limits.tolerance = command_number(&solve_command, "tolerance", optarg, 0, 1e300);
@@ -118,48 +114,27 @@ read_request(int argc, char **argv)
 static p2p_status
 open_parts(solution *s, const request *r)
 {
-    p2p_status st = P2P_OK;
+    p2p_status st;
 
     if (r->data != NULL && (st = data_file_read(&s->whole, r->data, r->shard)) != P2P_OK)
         return st;
     s->count = r->nodes > 0                                       ? r->nodes
                : s->whole != NULL && p2p_data_sites(s->whole) > 0 ? p2p_data_sites(s->whole)
                                                                   : 1;
-    s->shards = calloc(s->count, sizeof *s->shards);
-    s->parts = calloc(s->count, sizeof *s->parts);
-    if (s->shards == NULL || s->parts == NULL)
-        return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", s->count);
-    if (r->data != NULL && (st = p2p_data_split(s->whole, r->shard, s->count, s->shards)) != P2P_OK)
+    if ((st = p2p_objective_new(&s->objective, r->problem, s->whole, r->shard, s->count, r->seed)) != P2P_OK)
         return st;
-    for (size_t i = 0; i < s->count && st == P2P_OK; i++)
-        st = p2p_problem_new(&s->parts[i], r->problem, s->shards[i], P2P_F64, i, s->count, r->seed);
-    if (st == P2P_OK && s->whole != NULL)
-        st = p2p_data_validation(s->whole, r->shard, s->count, &s->held_out);
-    if (st == P2P_OK && s->held_out != NULL)
-        st = p2p_problem_new(&s->unseen, r->problem, s->held_out, P2P_F64, 0, 1, r->seed);
-    if (st != P2P_OK)
-        return st;
-    s->dim = p2p_problem_dim(s->parts[0]);
-    s->x = calloc(3 * s->dim, sizeof *s->x);
-    if (s->x == NULL)
+    s->parts = p2p_objective_problems(s->objective, NULL);
+    s->dim = p2p_objective_dim(s->objective);
+    if ((s->x = calloc(s->dim, sizeof *s->x)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for vectors of %zu entries", s->dim);
-    s->g = s->x + s->dim;
-    s->work = s->g + s->dim;
     return p2p_problem_start(s->parts[0], (p2p_vec){ s->x, s->dim, P2P_F64 });
 }
 
 static void
 close_parts(solution *s)
 {
-    for (size_t i = 0; i < s->count && s->parts != NULL && s->shards != NULL; i++) {
-        p2p_problem_destroy(&s->parts[i]);
-        p2p_data_destroy(&s->shards[i]);
-    }
-    p2p_problem_destroy(&s->unseen);
-    p2p_data_destroy(&s->held_out);
+    p2p_objective_destroy(&s->objective);
     p2p_data_destroy(&s->whole);
-    free(s->parts);
-    free(s->shards);
     free(s->x);
 }
 
@@ -167,42 +142,25 @@ close_parts(solution *s)
 static p2p_status
 describe(solution *s)
 {
-    const p2p_view x = { s->x, s->dim, P2P_F64 };
-    double right = 0, samples = 0;
+    double validation_value;
     p2p_status st;
 
     s->smoothness = 0;
     s->convexity = INFINITY;
     for (size_t i = 0; i < s->count; i++) {
-        double smoothness, convexity, share = NAN;
+        double smoothness, convexity;
 
         if ((st = p2p_problem_constants(s->parts[i], &smoothness, &convexity)) != P2P_OK)
             return st;
         s->smoothness = fmax(s->smoothness, smoothness);
         s->convexity = fmin(s->convexity, convexity);
-        if ((st = p2p_problem_accuracy(s->parts[i], x, &share)) != P2P_OK && st != P2P_ENOTSUP)
-            return st;
-        right += share * (double)p2p_problem_samples(s->parts[i]);
-        samples += (double)p2p_problem_samples(s->parts[i]);
     }
-    s->accuracy = right / samples;
-    s->validation = NAN;
-    if (s->unseen != NULL && (st = p2p_problem_accuracy(s->unseen, x, &s->validation)) != P2P_OK && st != P2P_ENOTSUP)
-        return st;
+    s->accuracy = p2p_objective_accuracy(s->objective, s->x);
+    p2p_objective_validate(s->objective, s->x, &validation_value, &s->validation);
     return P2P_OK;
 }
 
 /* ---- answers */
-
-static int
-has_converged(const solution *s)
-{
-    const solver_limits *limits = &s->limits;
-
-    if (limits->tolerance > 0)
-        return s->residual <= limits->tolerance;
-    return limits->iterations == 0 || limits->done < limits->iterations;
-}
 
 /* A solution that is one matrix is written as one. */
 static p2p_status
@@ -233,11 +191,11 @@ write_results(const solution *s, const request *r)
     const model_source model = { .problem_spec = r->problem,
                                  .data_spec = r->data,
                                  .problem = s->parts[0],
-                                 .data = s->shards[0],
+                                 .data = p2p_objective_shard(s->objective, 0),
                                  .x = s->x,
                                  .nodes = s->count,
-                                 .value = s->value,
-                                 .reached = has_converged(s) };
+                                 .value = s->found.value,
+                                 .reached = s->found.converged };
     struct stat about;
     char path[4200];
     p2p_status st, vector;
@@ -254,12 +212,6 @@ write_results(const solution *s, const request *r)
     return st != P2P_OK ? st : vector;
 }
 
-static int
-is_game(const solution *s)
-{
-    return (p2p_problem_flags(s->parts[0]) & P2P_PROBLEM_GAME) != 0;
-}
-
 /* Where the gradient need not vanish: games, and problems with a set or a regulariser. */
 static int
 has_residual(const solution *s)
@@ -268,27 +220,28 @@ has_residual(const solution *s)
 }
 
 static double
-norm(const solution *s, const double *x)
+solution_norm(const solution *s)
 {
-    return p2p_vec_norm2((p2p_view){ x, s->dim, P2P_F64 });
+    return p2p_vec_norm2((p2p_view){ s->x, s->dim, P2P_F64 });
 }
 
 static void
 print_json(const solution *s, const request *r)
 {
-    json_t *object = json_pack(
-        "{s:s, s:o*, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", "problem", p2p_problem_spec(s->parts[0]), "data",
-        r->data != NULL ? json_text(r->data) : NULL, "nodes", (json_int_t)s->count, "dimension", (json_int_t)s->dim,
-        "value", json_number(s->value), has_residual(s) ? "residual" : "gradient_norm",
-        json_number(has_residual(s) ? s->residual : norm(s, s->g)), "solution_norm", json_number(norm(s, s->x)),
-        "smoothness", json_number(s->smoothness), "convexity", json_number(s->convexity));
+    json_t *object = json_pack("{s:s, s:o*, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", "problem",
+                               p2p_problem_spec(s->parts[0]), "data", r->data != NULL ? json_text(r->data) : NULL,
+                               "nodes", (json_int_t)s->count, "dimension", (json_int_t)s->dim, "value",
+                               json_number(s->found.value), has_residual(s) ? "residual" : "gradient_norm",
+                               json_number(has_residual(s) ? s->found.residual : s->found.gradient_norm),
+                               "solution_norm", json_number(solution_norm(s)), "smoothness",
+                               json_number(s->smoothness), "convexity", json_number(s->convexity));
 
     if (!isnan(s->accuracy))
         json_object_set_new(object, "accuracy", json_real(s->accuracy));
     if (!isnan(s->validation))
         json_object_set_new(object, "validation_accuracy", json_real(s->validation));
-    json_object_set_new(object, "iterations", json_integer(s->limits.done));
-    json_object_set_new(object, "converged", json_boolean(has_converged(s)));
+    json_object_set_new(object, "iterations", json_integer(s->found.iterations));
+    json_object_set_new(object, "converged", json_boolean(s->found.converged));
     json_object_set_new(object, "seconds", json_real(s->seconds));
     json_print(object, JSON_INDENT(2));
 }
@@ -302,14 +255,14 @@ print_text(const solution *s, const request *r, int written)
                p2p_data_features(s->whole));
     if (s->count > 1)
         printf("nodes          %zu\n", s->count);
-    if (s->limits.iterations > 0 || s->limits.tolerance > 0)
-        printf("iterations     %d%s\n", s->limits.done, has_converged(s) ? "" : ", not converged");
-    printf("value          %.17g\n", s->value);
+    if (r->limits.iterations > 0 || r->limits.tolerance > 0)
+        printf("iterations     %u%s\n", (unsigned)s->found.iterations, s->found.converged ? "" : ", not converged");
+    printf("value          %.17g\n", s->found.value);
     if (has_residual(s))
-        printf("residual       %.2g\n", s->residual);
+        printf("residual       %.2g\n", s->found.residual);
     else
-        printf("|gradient|     %.2g\n", norm(s, s->g));
-    printf("|solution|     %.12g\n", norm(s, s->x));
+        printf("|gradient|     %.2g\n", s->found.gradient_norm);
+    printf("|solution|     %.12g\n", solution_norm(s));
     printf("smoothness     %.9g\n", s->smoothness);
     printf("convexity      %.9g\n", s->convexity);
     if (!isnan(s->accuracy))
@@ -321,28 +274,16 @@ print_text(const solution *s, const request *r, int written)
 }
 
 static p2p_status
-find(solution *s)
-{
-    p2p_status st;
-
-    if (!is_game(s))
-        return optimum_solve(s->parts, s->count, &s->limits, s->x, &s->value);
-    st = equilibrium_solve(s->parts, s->count, &s->limits, s->x, &s->residual);
-    return st == P2P_OK ? optimum_evaluate(s->parts, s->count, s->x, &s->value, NULL, NULL) : st;
-}
-
-static p2p_status
 solve(solution *s, const request *r)
 {
     const double start = command_clock();
     p2p_status st, written = P2P_OK;
 
-    if ((st = find(s)) != P2P_OK)
+    if ((st = local_objective_solve(s->objective, r->limits, s->x, &s->found)) != P2P_OK)
         return st;
     s->seconds = command_clock() - start;
     progress_begin("computing L and mu");
-    if ((st = optimum_residual(s->parts, s->count, s->x, &s->residual, s->g, s->work)) == P2P_OK)
-        st = describe(s);
+    st = describe(s);
     progress_end();
     if (st != P2P_OK)
         return st;
@@ -352,10 +293,10 @@ solve(solution *s, const request *r)
         print_json(s, r);
     else
         print_text(s, r, r->output != NULL && written == P2P_OK);
-    if (written == P2P_OK && s->limits.tolerance > 0 && !has_converged(s))
-        return p2p_fail(P2P_EDIVERGED, "%s is %.3g after %d iterations: the tolerance is %g",
-                        has_residual(s) ? "the residual" : "|gradient|", s->residual, s->limits.done,
-                        s->limits.tolerance);
+    if (written == P2P_OK && r->limits.tolerance > 0 && !s->found.converged)
+        return p2p_fail(P2P_EDIVERGED, "%s is %.3g after %u iterations: the tolerance is %g",
+                        has_residual(s) ? "the residual" : "|gradient|", s->found.residual,
+                        (unsigned)s->found.iterations, r->limits.tolerance);
     return written;
 }
 
@@ -401,7 +342,7 @@ static int
 run(int argc, char **argv)
 {
     const request r = read_request(argc, argv);
-    solution s = { .limits = r.limits };
+    solution s = { .found.size = sizeof s.found };
     p2p_status st = open_parts(&s, &r);
     int code;
 

@@ -1,17 +1,17 @@
 /* Rounds from reports in any order, with nodes that end, fail and get lost. */
-#include "run/monitor.h"
 #include "runner.h"
 
 #include <math.h>
+#include <p2popt/monitor.h>
 
 enum { NODES = 3, DIM = 2 };
 
-static monitor *m;
-static figures seen[8];
+static p2p_monitor *m;
+static p2p_round_figures seen[8];
 static size_t count;
 
 static void
-on_round(void *user, const figures *f)
+on_round(void *user, const p2p_round_figures *f)
 {
     (void)user;
     ck_assert_uint_lt(count, 8);
@@ -21,16 +21,16 @@ on_round(void *user, const figures *f)
 static void
 open_monitor(void)
 {
-    monitor_config config = { .nodes = NODES, .dim = DIM, .type = P2P_F64, .optimum = NAN, .on_round = on_round };
+    p2p_monitor_config config = { .size = sizeof config, .nodes = NODES, .dim = DIM, .on_round = on_round };
 
     count = 0;
-    ck_ok(monitor_new(&m, &config));
+    ck_ok(p2p_monitor_new(&m, &config));
 }
 
 static void
 close_monitor(void)
 {
-    monitor_destroy(&m);
+    p2p_monitor_destroy(&m);
     ck_assert_ptr_null(m);
 }
 
@@ -38,7 +38,8 @@ static void
 report(size_t rank, uint32_t round, double a, double b, p2p_end end)
 {
     double x[DIM] = { a, b };
-    p2p_report r = { .rank = rank,
+    p2p_report r = { .size = sizeof r,
+                     .rank = rank,
                      .round = round,
                      .x = { x, DIM, P2P_F64 },
                      .bits_sent = 10 * (rank + 1),
@@ -46,7 +47,22 @@ report(size_t rank, uint32_t round, double a, double b, p2p_end end)
                      .seconds = (double)rank,
                      .end = end };
 
-    monitor_report(m, &r);
+    ck_ok(p2p_monitor_report(m, &r));
+}
+
+static void
+lose(size_t rank)
+{
+    ck_ok(p2p_monitor_report(m, &(p2p_report){ .size = sizeof(p2p_report), .rank = rank, .end = P2P_END_FAILED }));
+}
+
+static p2p_end
+end_of_run(void)
+{
+    p2p_end end;
+
+    p2p_monitor_result(m, NULL, &end);
+    return end;
 }
 
 START_TEST(a_round_is_measured_when_the_last_node_has_reported_it)
@@ -71,16 +87,16 @@ END_TEST
 START_TEST(many_nodes_share_rows)
 {
     const size_t n = 2501;
-    const monitor_config config = { .nodes = n, .dim = DIM, .type = P2P_F64, .optimum = NAN, .on_round = on_round };
+    const p2p_monitor_config config = { .size = sizeof config, .nodes = n, .dim = DIM, .on_round = on_round };
     double mean[DIM];
 
-    monitor_destroy(&m);
-    ck_ok(monitor_new(&m, &config));
+    p2p_monitor_destroy(&m);
+    ck_ok(p2p_monitor_new(&m, &config));
     for (uint32_t round = 1; round <= 2; round++)
         for (size_t rank = 0; rank < n; rank++)
             report(rank, round, (double)rank, 1e9, round == 2 ? P2P_END_ROUNDS : P2P_END_NONE);
     ck_assert_double_eq_tol(seen[1].consensus_distance, sqrt((double)(n * (n * n - 1)) / 12), 1e-6);
-    ck_assert(monitor_solution(m, mean));
+    ck_assert(p2p_monitor_result(m, mean, NULL));
     ck_assert_double_eq_tol(mean[0], 1250, 1e-9);
 }
 END_TEST
@@ -97,7 +113,7 @@ START_TEST(rounds_close_in_order_though_nodes_run_ahead)
     ck_assert_uint_eq(count, 2);
     ck_assert_uint_eq(seen[0].round, 1);
     ck_assert_uint_eq(seen[1].round, 2);
-    ck_assert_uint_eq(monitor_last(m)->round, 2);
+    ck_assert_uint_eq(p2p_monitor_last(m)->round, 2);
 }
 END_TEST
 
@@ -105,7 +121,7 @@ START_TEST(a_lost_node_is_not_waited_for)
 {
     report(0, 5, 1, 1, P2P_END_NONE);
     report(1, 5, 3, 3, P2P_END_NONE);
-    monitor_lose(m, 2, 0.5);
+    lose(2);
     ck_assert_uint_eq(count, 1);
     ck_assert_uint_eq(seen[0].nodes, 2);
     ck_assert_double_eq_tol(seen[0].consensus_distance, 2, 1e-14);
@@ -115,9 +131,9 @@ END_TEST
 START_TEST(a_round_of_lost_nodes_alone_is_not_measured)
 {
     report(0, 5, 1, 1, P2P_END_NONE);
-    monitor_lose(m, 0, NAN);
-    monitor_lose(m, 1, NAN);
-    monitor_lose(m, 2, NAN);
+    lose(0);
+    lose(1);
+    lose(2);
     ck_assert_uint_eq(count, 0);
 }
 END_TEST
@@ -130,8 +146,8 @@ START_TEST(a_failed_nodes_last_report_counts_for_nothing)
     ck_assert_uint_eq(count, 1);
     ck_assert_uint_eq(seen[0].nodes, 2);
     ck_assert_double_eq(seen[0].consensus_distance, 0);
-    ck_assert_uint_eq(monitor_finished(m), 2);
-    ck_assert_int_eq(monitor_end(m), P2P_END_ROUNDS);
+    ck_assert_uint_eq(p2p_monitor_result(m, NULL, NULL), 2);
+    ck_assert_int_eq(end_of_run(), P2P_END_ROUNDS);
 }
 END_TEST
 
@@ -139,15 +155,15 @@ START_TEST(the_solution_is_the_mean_of_final_iterates)
 {
     double mean[DIM];
 
-    ck_assert(!monitor_solution(m, mean));
+    ck_assert(!p2p_monitor_result(m, mean, NULL));
     report(2, 9, 0.3, 3, P2P_END_STOPPED);
     report(0, 9, 0.1, 1, P2P_END_STOPPED);
     report(1, 9, 0.2, 2, P2P_END_STOPPED);
-    ck_assert(monitor_solution(m, mean));
+    ck_assert(p2p_monitor_result(m, mean, NULL));
     /* Added in the order of ranks, whatever the order of arrival. */
     ck_assert_double_eq(mean[0], (0.1 + 0.2 + 0.3) * (1 / 3.0));
     ck_assert_double_eq(mean[1], (1.0 + 2.0 + 3.0) * (1 / 3.0));
-    ck_assert_int_eq(monitor_end(m), P2P_END_STOPPED);
+    ck_assert_int_eq(end_of_run(), P2P_END_STOPPED);
 }
 END_TEST
 
@@ -166,30 +182,47 @@ START_TEST(a_second_report_of_a_round_is_not_counted_twice)
 }
 END_TEST
 
-START_TEST(reports_of_strangers_are_ignored)
+START_TEST(reports_of_strangers_are_refused)
 {
     double x[1] = { 0 };
-    p2p_report r = { .rank = 0, .round = 1, .x = { x, 1, P2P_F64 } };
+    p2p_report r = { .size = sizeof r, .rank = 0, .round = 1, .x = { x, 1, P2P_F64 } };
 
-    report(NODES, 1, 0, 0, P2P_END_NONE);
-    monitor_report(m, &r);
+    ck_fails(p2p_monitor_report(m, &r), P2P_EINVAL, "node 0 reports 1 entries: expected 2");
+    r.rank = NODES;
+    ck_fails(p2p_monitor_report(m, &r), P2P_EINVAL, "node 3: expected 0 to 2");
     report(1, 1, 0, 0, P2P_END_NONE);
     report(2, 1, 0, 0, P2P_END_NONE);
     ck_assert_uint_eq(count, 0);
 }
 END_TEST
 
-START_TEST(reports_are_fewer_where_each_takes_long)
+START_TEST(the_gap_needs_a_solution)
 {
-    ck_assert_uint_eq(monitor_every(100000, 100, 1e-3), 100);
-    ck_assert_uint_eq(monitor_every(100000, 100, 0.1), 1000);
-    ck_assert_uint_eq(monitor_every(100000, 100, 60), 10000);
-    ck_assert_uint_eq(monitor_every(5, 1, 60), 1);
+    p2p_monitor_config config = { .size = sizeof config, .nodes = NODES, .dim = DIM + 1, .on_round = on_round };
+    double best[DIM] = { 0 }, value;
+
+    p2p_monitor_destroy(&m);
+    ck_ok(p2p_objective_new(&config.objective, "quadratic:dim=2", NULL, NULL, NODES, 1));
+    ck_fails(p2p_monitor_new(&m, &config), P2P_EINVAL, "dimension 3: expected the 2 of the objective");
+    config.dim = DIM;
+    ck_ok(p2p_monitor_new(&m, &config));
+    for (size_t rank = 0; rank < NODES; rank++)
+        report(rank, 1, (double)rank, 2, P2P_END_NONE);
+    ck_ok(p2p_objective_solve(config.objective, NULL, best, NULL));
+    ck_ok(p2p_objective_set_solution(config.objective, best));
+    for (size_t rank = 0; rank < NODES; rank++)
+        report(rank, 2, (double)rank, 2, P2P_END_NONE);
+    ck_ok(p2p_objective_value(config.objective, (double[]){ 1, 2 }, &value));
+    ck_assert_double_eq(seen[0].value, value);
+    ck_assert(isnan(seen[0].gap));
+    ck_assert_double_eq(seen[1].gap, value - p2p_objective_optimum(config.objective));
+    ck_assert_double_gt(seen[1].gap, 0);
+    p2p_objective_destroy(&config.objective);
 }
 END_TEST
 
-Suite *
-monitor_suite(void)
+int
+main(void)
 {
     Suite *s = suite_create("monitor");
     TCase *t = tcase_create("rounds");
@@ -203,8 +236,8 @@ monitor_suite(void)
     tcase_add_test(t, a_failed_nodes_last_report_counts_for_nothing);
     tcase_add_test(t, the_solution_is_the_mean_of_final_iterates);
     tcase_add_test(t, a_second_report_of_a_round_is_not_counted_twice);
-    tcase_add_test(t, reports_of_strangers_are_ignored);
-    tcase_add_test(t, reports_are_fewer_where_each_takes_long);
+    tcase_add_test(t, reports_of_strangers_are_refused);
+    tcase_add_test(t, the_gap_needs_a_solution);
     suite_add_tcase(s, t);
-    return s;
+    return run_suites(1, &s);
 }

@@ -1,12 +1,13 @@
-/* The reference solver reproduces the known optima, pooled and over shards, and says when there is none. */
-#include "optima/optimum.h"
+/* The solver reproduces the known optima, pooled and over shards, and says when there is none. */
 #include "runner.h"
+#include "solve/objective_state.h"
 
 #include <math.h>
+#include <p2popt/array.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { OPTIMA = 7, NODES_MAX = 8 };
+enum { OPTIMA = 7 };
 
 /* A row of share/optima/optima.csv. */
 typedef struct {
@@ -31,36 +32,26 @@ read_known(int row)
     return k;
 }
 
-/* The parts of a swarm on one machine. */
-typedef struct {
-    p2p_data *whole, *shards[NODES_MAX];
-    p2p_problem *parts[NODES_MAX];
-    size_t count, dim;
-} swarm;
-
-static swarm
-open_swarm(const char *data, const char *rule, const char *spec, size_t count)
+static p2p_objective *
+open_objective(const char *path, const char *rule, const char *spec, size_t nodes)
 {
-    swarm s = { .count = count };
+    p2p_data *whole = NULL;
+    p2p_objective *f;
 
-    if (data != NULL) {
-        ck_ok(p2p_data_read(&s.whole, data, NULL));
-        ck_ok(p2p_data_split(s.whole, rule, count, s.shards));
-    }
-    for (size_t i = 0; i < count; i++)
-        ck_ok(p2p_problem_new(&s.parts[i], spec, s.shards[i], P2P_F64, i, count, 1));
-    s.dim = p2p_problem_dim(s.parts[0]);
-    return s;
+    if (path != NULL)
+        ck_ok(p2p_data_read(&whole, path, NULL));
+    ck_ok(p2p_objective_new(&f, spec, whole, rule, nodes, 1));
+    p2p_data_destroy(&whole);
+    return f;
 }
 
-static void
-close_swarm(swarm *s)
+static p2p_solver_result
+solve(p2p_objective *f, const p2p_solver_config *config, double *x)
 {
-    for (size_t i = 0; i < s->count; i++) {
-        p2p_problem_destroy(&s->parts[i]);
-        p2p_data_destroy(&s->shards[i]);
-    }
-    p2p_data_destroy(&s->whole);
+    p2p_solver_result result = { .size = sizeof result };
+
+    ck_ok(p2p_objective_solve(f, config, x, &result));
+    return result;
 }
 
 static void
@@ -76,23 +67,23 @@ START_TEST(known_optima_are_reproduced)
     char spec[128], data[64], relative[128], path[256];
     p2p_array expected;
     double *x, value;
-    swarm s;
+    p2p_objective *f;
 
     spec_of(&k, "", spec, sizeof spec);
     snprintf(data, sizeof data, "sample:%s", k.name);
     snprintf(relative, sizeof relative, "optima/%s_%s.npy", k.name, k.tag);
     ck_ok(p2p_data_locate(path, sizeof path, relative));
     ck_ok(p2p_array_read(&expected, path));
-    s = open_swarm(data, NULL, spec, 1);
-    ck_assert_uint_eq(expected.rows * expected.cols, s.dim);
-    x = calloc(s.dim, sizeof *x);
-    ck_ok(optimum_solve(s.parts, 1, SOLVER_UNLIMITED, x, &value));
-    ck_assert_msg(relative_error(s.dim, x, expected.data) < 1e-10, "%s: %g", relative,
-                  relative_error(s.dim, x, expected.data));
+    f = open_objective(data, NULL, spec, 1);
+    ck_assert_uint_eq(expected.rows * expected.cols, f->mean.dim);
+    x = calloc(f->mean.dim, sizeof *x);
+    value = solve(f, NULL, x).value;
+    ck_assert_msg(relative_error(f->mean.dim, x, expected.data) < 1e-10, "%s: %g", relative,
+                  relative_error(f->mean.dim, x, expected.data));
     ck_assert_msg(fabs(value - k.value) < 1e-14, "%s: %.17g, expected %.17g", relative, value, k.value);
     free(x);
     p2p_array_clear(&expected);
-    close_swarm(&s);
+    p2p_objective_destroy(&f);
 }
 END_TEST
 
@@ -102,39 +93,37 @@ START_TEST(shards_by_samples_have_the_pooled_optimum)
     const known k = read_known(2 * _i); /* heart and breast-cancer, 1/N */
     char spec[128], data[64];
     double x[64] = { 0 }, value;
-    swarm s;
+    p2p_objective *f;
 
     spec_of(&k, ",weights=samples", spec, sizeof spec);
     snprintf(data, sizeof data, "sample:%s", k.name);
-    s = open_swarm(data, "dirichlet:alpha=1", spec, 8);
-    ck_ok(optimum_solve(s.parts, s.count, SOLVER_UNLIMITED, x, &value));
+    f = open_objective(data, "dirichlet:alpha=1", spec, 8);
+    value = solve(f, NULL, x).value;
     ck_assert_double_eq_tol(value, k.value, 1e-14);
-    close_swarm(&s);
+    p2p_objective_destroy(&f);
 }
 END_TEST
 
 START_TEST(shards_by_nodes_have_their_own_optimum)
 {
-    swarm s = open_swarm("sample:breast-cancer", "contiguous", "logistic:lambda=1e-3", 8);
+    p2p_objective *f = open_objective("sample:breast-cancer", "contiguous", "logistic:lambda=1e-3", 8);
     double x[64] = { 0 }, value;
 
-    ck_ok(optimum_solve(s.parts, s.count, SOLVER_UNLIMITED, x, &value));
+    value = solve(f, NULL, x).value;
     ck_assert_double_eq_tol(value, 0.1272366798036476, 1e-14);
-    close_swarm(&s);
+    p2p_objective_destroy(&f);
 }
 END_TEST
 
 /* Conjugate gradients, which large problems need, find the same point as Cholesky's method: 5000 entries. */
 START_TEST(large_problems_are_solved)
 {
-    swarm s = open_swarm(NULL, NULL, "quadratic:dim=5000,L=1000", 3);
-    double *x = calloc(3 * s.dim, sizeof *x), *g = x + s.dim, value;
+    p2p_objective *f = open_objective(NULL, NULL, "quadratic:dim=5000,L=1000", 3);
+    double *x = calloc(f->mean.dim, sizeof *x);
 
-    ck_ok(optimum_solve(s.parts, s.count, SOLVER_UNLIMITED, x, &value));
-    ck_ok(optimum_evaluate(s.parts, s.count, x, NULL, g, g + s.dim));
-    ck_assert_double_lt(p2p_vec_norm2((p2p_view){ g, s.dim, P2P_F64 }), 1e-10);
+    ck_assert_double_lt(solve(f, NULL, x).gradient_norm, 1e-10);
     free(x);
-    close_swarm(&s);
+    p2p_objective_destroy(&f);
 }
 END_TEST
 
@@ -151,13 +140,13 @@ START_TEST(one_norms_have_their_subgradient)
                  { "elastic-net:l1=0.05,l2=0.1", 0.05, 13 },
                  { "lasso:lambda=5", 5, 13 } };
     const double weight = rows[_i].weight;
-    swarm s = open_swarm("sample:heart", NULL, rows[_i].spec, 4);
+    p2p_objective *f = open_objective("sample:heart", NULL, rows[_i].spec, 4);
     double x[64] = { 0 }, g[64], work[64], value, smooth, residual, norm = 0;
 
-    ck_ok(optimum_solve(s.parts, s.count, SOLVER_UNLIMITED, x, &value));
-    ck_ok(optimum_residual(s.parts, s.count, x, &residual, g, work));
+    value = solve(f, NULL, x).value;
+    ck_ok(p2pi_mean_residual(&f->mean, x, &residual, g, work));
     ck_assert_double_lt(residual, 1e-12);
-    for (size_t k = 0; k < s.dim; k++) {
+    for (size_t k = 0; k < f->mean.dim; k++) {
         const double free = k < rows[_i].features ? weight : 0;
 
         ck_assert_double_le(fabs(g[k]), free + 1e-9);
@@ -165,9 +154,9 @@ START_TEST(one_norms_have_their_subgradient)
             ck_assert_double_le(fabs(g[k] + copysign(free, x[k])), 1e-9);
         norm += free * fabs(x[k]);
     }
-    ck_ok(optimum_evaluate(s.parts, s.count, x, &smooth, NULL, NULL));
+    ck_ok(p2pi_mean_evaluate(&f->mean, x, &smooth, NULL, NULL));
     ck_assert_double_le(fabs(value - smooth - norm), 1e-14);
-    close_swarm(&s);
+    p2p_objective_destroy(&f);
 }
 END_TEST
 
@@ -183,13 +172,11 @@ START_TEST(every_problem_has_its_stationary_point)
                                          "svm:lambda=0",
                                          "softmax:lambda=0",
                                          "softmax" };
-    swarm s = open_swarm("sample:heart", NULL, specs[_i], 4);
-    double x[64] = { 0 }, g[64], work[64], value;
+    p2p_objective *f = open_objective("sample:heart", NULL, specs[_i], 4);
+    double x[64] = { 0 };
 
-    ck_ok(optimum_solve(s.parts, s.count, SOLVER_UNLIMITED, x, &value));
-    ck_ok(optimum_evaluate(s.parts, s.count, x, NULL, g, work));
-    ck_assert_msg(p2p_vec_norm2((p2p_view){ g, s.dim, P2P_F64 }) < 1e-8, "%s", specs[_i]);
-    close_swarm(&s);
+    ck_assert_msg(solve(f, NULL, x).gradient_norm < 1e-8, "%s", specs[_i]);
+    p2p_objective_destroy(&f);
 }
 END_TEST
 
@@ -217,12 +204,14 @@ START_TEST(what_cannot_be_solved)
         .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = slope, .value = line
     };
     p2p_problem *problem;
-    double x = 0, value;
+    p2p_objective *f;
+    double x = 0;
 
     ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
-    ck_fails(optimum_solve(&problem, 1, SOLVER_UNLIMITED, &x, &value), P2P_ENOTSUP,
-             "problem \"callback\" offers no Hessian");
+    ck_ok(p2p_objective_from_problems(&f, &problem, 1));
+    ck_fails(p2p_objective_solve(f, NULL, &x, NULL), P2P_ENOTSUP, "problem \"callback\" offers no Hessian");
     p2p_problem_destroy(&problem);
+    p2p_objective_destroy(&f);
 }
 END_TEST
 
@@ -231,22 +220,91 @@ START_TEST(separable_data_have_no_minimum)
     const double a[4] = { 1, 2, -1, -2 }, labels[4] = { 1, 1, -1, -1 };
     p2p_data *data;
     p2p_problem *problem;
-    double x = 0, value;
+    p2p_objective *f;
+    double x = 0;
 
     /* The gradient falls below any bound on the way to infinity: an end is found, at a value near 0. */
     ck_ok(p2p_data_from_dense(&data, 4, 1, a, labels));
     ck_ok(p2p_problem_new(&problem, "logistic:lambda=0", data, P2P_F64, 0, 1, 1));
-    ck_ok(optimum_solve(&problem, 1, SOLVER_UNLIMITED, &x, &value));
-    ck_assert_double_lt(value, 1e-8);
+    ck_ok(p2p_objective_from_problems(&f, &problem, 1));
+    ck_assert_double_lt(solve(f, NULL, &x).value, 1e-8);
     p2p_problem_destroy(&problem);
+    p2p_objective_destroy(&f);
     p2p_data_destroy(&data);
+}
+END_TEST
+
+/* One problem for each algorithm. */
+static const struct {
+    const char *data, *spec;
+} algorithms[] = { { "sample:heart", "logistic" },
+                   { "sample:heart", "lasso:lambda=0.01" },
+                   { NULL, "quadratic-game" },
+                   { NULL, "matrix-game" } };
+
+static p2p_status
+cancel(void *calls, uint32_t iterations, double residual)
+{
+    ++*(int *)calls;
+    return p2p_fail(P2P_EUSER, "cancelled after %u iterations at %g", (unsigned)iterations, residual);
+}
+
+START_TEST(the_callback_can_end_the_solver)
+{
+    p2p_objective *f = open_objective(algorithms[_i].data, NULL, algorithms[_i].spec, 2);
+    double *x = calloc(p2p_objective_dim(f), sizeof *x);
+    int calls = 0;
+    const p2p_solver_config config = { .size = sizeof config, .on_progress = cancel, .user = &calls };
+
+    ck_fails(p2p_objective_solve(f, &config, x, NULL), P2P_EUSER, "cancelled after");
+    ck_assert_int_eq(calls, 1);
+    ck_assert_double_lt(solve(f, NULL, x).residual, 1e-8);
+    free(x);
+    p2p_objective_destroy(&f);
+}
+END_TEST
+
+START_TEST(a_limit_is_no_failure)
+{
+    p2p_objective *f = open_objective("sample:heart", NULL, "logistic", 2);
+    p2p_solver_config config = { .size = sizeof config, .iterations = 1 };
+    double x[64] = { 0 };
+    const p2p_solver_result first = solve(f, &config, x);
+
+    ck_assert(first.iterations == 1 && !first.converged);
+    config = (p2p_solver_config){ .size = sizeof config, .tolerance = first.residual / 2 };
+    ck_assert(solve(f, &config, x).converged);
+    config.tolerance = -1;
+    ck_fails(p2p_objective_solve(f, &config, x, NULL), P2P_EINVAL, "tolerance -1");
+    p2p_objective_destroy(&f);
+}
+END_TEST
+
+START_TEST(an_excluded_node_leaves_the_mean)
+{
+    p2p_objective *f = open_objective("sample:heart", NULL, "logistic", 2), *second;
+    double x[64] = { 0 }, y[64] = { 0 };
+    const double optimum = solve(f, NULL, x).value;
+    size_t count;
+
+    ck_ok(p2p_objective_from_problems(&second, p2p_objective_problems(f, NULL) + 1, 1));
+    ck_ok(p2p_objective_set_solution(f, x));
+    ck_assert_double_eq(p2p_objective_optimum(f), optimum);
+    p2p_objective_exclude(f, 0);
+    ck_assert(isnan(p2p_objective_optimum(f)));
+    ck_assert_double_eq_tol(solve(f, NULL, x).value, solve(second, NULL, y).value, 1e-14);
+    p2p_objective_exclude(f, 1);
+    ck_assert(p2p_objective_problems(f, &count)[0] != NULL && count == 0);
+    ck_fails(p2p_objective_solve(f, NULL, x, NULL), P2P_ENOTSUP, "no node is left");
+    p2p_objective_destroy(&second);
+    p2p_objective_destroy(&f);
 }
 END_TEST
 
 int
 main(void)
 {
-    Suite *suite = suite_create("optimum");
+    Suite *suite = suite_create("solve");
     TCase *tc = tcase_create("solve");
 
     tcase_set_timeout(tc, 120);
@@ -258,6 +316,9 @@ main(void)
     tcase_add_loop_test(tc, every_problem_has_its_stationary_point, 0, 9);
     tcase_add_test(tc, what_cannot_be_solved);
     tcase_add_test(tc, separable_data_have_no_minimum);
+    tcase_add_loop_test(tc, the_callback_can_end_the_solver, 0, 4);
+    tcase_add_test(tc, a_limit_is_no_failure);
+    tcase_add_test(tc, an_excluded_node_leaves_the_mean);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }

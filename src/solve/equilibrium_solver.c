@@ -1,37 +1,26 @@
-#include "optima/equilibrium.h"
-
-#include "common/progress.h"
-#include "optima/optimum.h"
+/*
+ * Without a set, Newton's method finds the zero of F. On a set, extragradient steps solve the variational inequality.
+ *
+ * Source: Korpelevich, "The extragradient method for finding saddle points and other problems", Matecon 12, 1976.
+ */
+#include "solve/equilibrium_solver.h"
 
 #include <lapacke.h>
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { NEWTON_MOST = 4096, NEWTON_STEPS = 100, STEPS_MAX = 400000, LOOK = 100 };
 
 typedef struct {
-    p2p_problem **parts;
-    size_t count, dim;
-    solver_limits *limits;
+    const p2pi_mean_problem *mean;
+    size_t dim;
+    p2pi_solver_progress *progress;
     double *x, *f;           /* iterate, F there */
     double *next, *work;     /* a candidate, or half point; scratch */
     double *jacobian, *part; /* Newton's method */
     lapack_int *pivots;
     double residual;
 } search;
-
-static p2p_vec
-vec(size_t dim, double *x)
-{
-    return (p2p_vec){ x, dim, P2P_F64 };
-}
-
-static p2p_view
-view(size_t dim, const double *x)
-{
-    return (p2p_view){ x, dim, P2P_F64 };
-}
 
 /* ---- without a set */
 
@@ -43,17 +32,17 @@ newton_step(const search *s)
     const lapack_int d = (lapack_int)s->dim;
     p2p_status st;
 
-    p2p_vec_zero(vec(all, s->jacobian));
-    for (size_t i = 0; i < s->count; i++) {
-        if ((st = p2p_problem_hessian(s->parts[i], view(s->dim, s->x), s->part)) != P2P_OK)
+    p2p_vec_zero(p2pi_doubles(all, s->jacobian));
+    for (size_t i = 0; i < s->mean->count; i++) {
+        if ((st = p2p_problem_hessian(s->mean->parts[i], p2pi_doubles_view(s->dim, s->x), s->part)) != P2P_OK)
             return st;
-        p2p_vec_axpy(vec(all, s->jacobian), 1 / (double)s->count, view(all, s->part));
+        p2p_vec_axpy(p2pi_doubles(all, s->jacobian), 1 / (double)s->mean->count, p2pi_doubles_view(all, s->part));
     }
-    p2p_vec_copy(vec(s->dim, s->next), view(s->dim, s->f));
+    p2p_vec_copy(p2pi_doubles(s->dim, s->next), p2pi_doubles_view(s->dim, s->f));
     if (LAPACKE_dgesv(LAPACK_ROW_MAJOR, d, 1, s->jacobian, d, s->pivots, s->next, 1) != 0)
         return p2p_fail(P2P_EDIVERGED, "problem \"%s\": the derivative of its operator is singular",
-                        p2p_problem_spec(s->parts[0]));
-    p2p_vec_sub(vec(s->dim, s->next), view(s->dim, s->x), view(s->dim, s->next));
+                        p2p_problem_spec(s->mean->parts[0]));
+    p2p_vec_sub(p2pi_doubles(s->dim, s->next), p2pi_doubles_view(s->dim, s->x), p2pi_doubles_view(s->dim, s->next));
     return P2P_OK;
 }
 
@@ -64,14 +53,15 @@ newton(search *s)
     double residual;
     p2p_status st;
 
-    for (; solver_continues(s->limits, s->residual, NEWTON_STEPS); s->limits->done++) {
-        progress_update(NAN, "Newton step %d, residual %.1e", s->limits->done + 1, s->residual);
+    for (; p2pi_solver_continues(s->progress, s->residual, NEWTON_STEPS); s->progress->done++) {
+        if ((st = p2pi_solver_report(s->progress, s->residual)) != P2P_OK)
+            return st;
         if ((st = newton_step(s)) != P2P_OK ||
-            (st = optimum_residual(s->parts, s->count, s->next, &residual, s->f, s->work)) != P2P_OK)
+            (st = p2pi_mean_residual(s->mean, s->next, &residual, s->f, s->work)) != P2P_OK)
             return st;
         if (!(residual < s->residual))
             break;
-        p2p_vec_copy(vec(s->dim, s->x), view(s->dim, s->next));
+        p2p_vec_copy(p2pi_doubles(s->dim, s->x), p2pi_doubles_view(s->dim, s->next));
         s->residual = residual;
     }
     return P2P_OK;
@@ -85,7 +75,7 @@ solve_freely(search *s)
 
     if (s->dim > NEWTON_MOST)
         return p2p_fail(P2P_ENOTSUP, "problem \"%s\": %zu entries: expected at most %d",
-                        p2p_problem_spec(s->parts[0]), s->dim, NEWTON_MOST);
+                        p2p_problem_spec(s->mean->parts[0]), s->dim, NEWTON_MOST);
     s->jacobian = malloc(2 * all * sizeof *s->jacobian);
     s->pivots = malloc(s->dim * sizeof *s->pivots);
     s->part = s->jacobian + all;
@@ -106,9 +96,9 @@ step_of(const search *s, double *step)
 {
     double largest = 0;
 
-    for (size_t i = 0; i < s->count; i++) {
+    for (size_t i = 0; i < s->mean->count; i++) {
         double L, mu;
-        p2p_status st = p2p_problem_constants(s->parts[i], &L, &mu);
+        p2p_status st = p2p_problem_constants(s->mean->parts[i], &L, &mu);
 
         if (st != P2P_OK)
             return st;
@@ -116,7 +106,7 @@ step_of(const search *s, double *step)
     }
     if (!(largest > 0))
         return p2p_fail(P2P_ENOTSUP, "problem \"%s\": its Lipschitz constant is unknown",
-                        p2p_problem_spec(s->parts[0]));
+                        p2p_problem_spec(s->mean->parts[0]));
     *step = 0.7 / largest;
     return P2P_OK;
 }
@@ -125,12 +115,13 @@ step_of(const search *s, double *step)
 static p2p_status
 forward(const search *s, double step, const double *at, double *z)
 {
-    p2p_status st = optimum_evaluate(s->parts, s->count, at, NULL, s->f, s->work);
+    p2p_status st = p2pi_mean_evaluate(s->mean, at, NULL, s->f, s->work);
 
     if (st != P2P_OK)
         return st;
-    p2p_vec_combine(vec(s->dim, z), 1, view(s->dim, s->x), -step, view(s->dim, s->f));
-    return p2p_problem_prox(s->parts[0], step, vec(s->dim, z));
+    p2p_vec_combine(p2pi_doubles(s->dim, z), 1, p2pi_doubles_view(s->dim, s->x), -step,
+                    p2pi_doubles_view(s->dim, s->f));
+    return p2p_problem_prox(s->mean->parts[0], step, p2pi_doubles(s->dim, z));
 }
 
 /* Iterate until the residual reaches the rounding error. It is checked every 100 iterations. */
@@ -141,16 +132,18 @@ solve_on_set(search *s)
     int rests = 0;
     p2p_status st;
 
-    if ((st = step_of(s, &step)) != P2P_OK || (st = p2p_problem_prox(s->parts[0], 0, vec(s->dim, s->x))) != P2P_OK)
+    if ((st = step_of(s, &step)) != P2P_OK ||
+        (st = p2p_problem_prox(s->mean->parts[0], 0, p2pi_doubles(s->dim, s->x))) != P2P_OK)
         return st;
-    while (rests < 3 && solver_continues(s->limits, s->residual, STEPS_MAX)) {
+    while (rests < 3 && p2pi_solver_continues(s->progress, s->residual, STEPS_MAX)) {
         if ((st = forward(s, step, s->x, s->next)) != P2P_OK || (st = forward(s, step, s->next, s->x)) != P2P_OK)
             return st;
-        if (++s->limits->done % LOOK != 0)
+        if (++s->progress->done % LOOK != 0)
             continue;
-        if ((st = optimum_residual(s->parts, s->count, s->x, &s->residual, s->f, s->work)) != P2P_OK)
+        if ((st = p2pi_mean_residual(s->mean, s->x, &s->residual, s->f, s->work)) != P2P_OK)
             return st;
-        progress_update(NAN, "step %d, residual %.1e", s->limits->done, s->residual);
+        if ((st = p2pi_solver_report(s->progress, s->residual)) != P2P_OK)
+            return st;
         rests = s->residual < 1e-12 && s->residual >= least ? rests + 1 : 0;
         least = fmin(least, s->residual);
     }
@@ -158,10 +151,10 @@ solve_on_set(search *s)
 }
 
 p2p_status
-equilibrium_solve(p2p_problem **parts, size_t count, solver_limits *limits, double *x, double *residual)
+p2pi_solve_equilibrium(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x)
 {
-    const size_t dim = p2p_problem_dim(parts[0]);
-    search s = { .parts = parts, .count = count, .dim = dim, .limits = limits, .x = x };
+    const size_t dim = f->dim;
+    search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
     double *memory = malloc(3 * dim * sizeof *memory), start;
     p2p_status st;
 
@@ -170,16 +163,13 @@ equilibrium_solve(p2p_problem **parts, size_t count, solver_limits *limits, doub
     s.f = memory;
     s.next = s.f + dim;
     s.work = s.next + dim;
-    if ((st = optimum_residual(parts, count, x, &s.residual, s.f, s.work)) == P2P_OK) {
+    if ((st = p2pi_mean_residual(f, x, &s.residual, s.f, s.work)) == P2P_OK) {
         start = s.residual;
-        progress_begin("solving");
-        st = p2p_problem_flags(parts[0]) & P2P_PROBLEM_PROX ? solve_on_set(&s) : solve_freely(&s);
-        progress_end();
-        if (st == P2P_OK && !(s.residual <= 1e-8 * fmax(start, 1)) && !solver_at_limit(limits, s.residual))
+        st = p2p_problem_flags(f->parts[0]) & P2P_PROBLEM_PROX ? solve_on_set(&s) : solve_freely(&s);
+        if (st == P2P_OK && !(s.residual <= 1e-8 * fmax(start, 1)) && !p2pi_solver_at_limit(progress, s.residual))
             st = p2p_fail(P2P_EDIVERGED, "problem \"%s\": no solution found: |x - P(x - F(x))| is still %.3g",
-                          p2p_problem_spec(parts[0]), s.residual);
+                          p2p_problem_spec(f->parts[0]), s.residual);
     }
-    *residual = s.residual;
     free(memory);
     return st;
 }

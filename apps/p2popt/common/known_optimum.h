@@ -1,0 +1,19 @@
+/* The option --optimum: the source of the solution against which a run is measured. */
+#ifndef KNOWN_OPTIMUM_H
+#define KNOWN_OPTIMUM_H
+
+#include <p2popt.h>
+
+/**
+ * Set the solution of an objective, if it can be found.
+ *
+ * @param wish "none"; "auto": the installed optimum of sample data, else that of the solver if it is unique;
+ *             otherwise a .npy file.
+ * @return P2P_OK; the errors of a file.
+ */
+p2p_status known_optimum(const char *wish, const p2p_swarm *swarm, p2p_objective *f);
+
+/** Set the solution again after a node was excluded. Only the solver of "auto" can find it. */
+void known_optimum_renew(const char *wish, p2p_objective *f);
+
+#endif
