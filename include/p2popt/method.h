@@ -29,9 +29,6 @@ extern "C" {
 /** In the place of a compressor: the swarm names none, and the method compresses as its own options say. */
 #define P2P_COMPRESSOR_AUTO "auto"
 
-/** From this number of entries on, measure the error of a compressor on pieces. A measurement needs four vectors. */
-#define P2P_LONG_VECTOR (1 << 22)
-
 typedef struct p2p_collective p2p_collective;
 
 /**
@@ -75,6 +72,20 @@ typedef struct {
     double noise; /* energy that the channel adds to a mix with the neighbours, over ||x||^2 */
 } p2p_setting;
 
+/**
+ * Separability of a method: apart from its compressors, it computes each block of its vectors from the same block of the
+ * other vectors. Also, `send` and receive_point of a stage commute: `send` neither changes that point nor uses g if
+ * receive_point returns one.
+ *
+ * The engine may then run one instance for each part of the vectors, on several threads. Each instance starts with the
+ * options that start has left for the whole vector. Its x, g, dim and problem have only the entries of its part.
+ */
+typedef enum {
+    P2P_INSEPARABLE,
+    P2P_SEPARABLE_BY_LAYERS, /* the blocks are the layers of the problem */
+    P2P_SEPARABLE_BY_ENTRIES /* the blocks are single entries, so a part may end within a layer */
+} p2p_separability;
+
 /** The node, as its method sees it. */
 typedef struct {
     size_t size;
@@ -89,14 +100,8 @@ typedef struct {
     double clip;        /* maximum norm of a gradient; 0: no limit */
     double decay;       /* set by start: value of option slowing if that is auto */
     double bits;        /* changed by send: nominal bits (as papers count them) to add to those of the messages */
-    /**
-     * Set by start: 1 if the method works entry by entry, apart from its compressors. The engine may then run one instance
-     * for each part of the vectors, on several threads. Each instance starts with the options that start has left for the
-     * whole vector. Its x, g, dim and problem have only the entries of its part, which may end within a layer.
-     */
-    int by_parts;
-    p2p_vec x; /* iterate; x_0 in start */
-    p2p_vec g; /* gradient at the point of the stage; the method may use it as scratch within a stage */
+    p2p_vec x;          /* iterate; x_0 in start */
+    p2p_vec g;          /* gradient at the point of the stage; the method may use it as scratch within a stage */
     void *engine;
     /**
      * A point function may choose the samples of its gradient, instead of `draw`: sample_count indices of local samples
@@ -106,32 +111,7 @@ typedef struct {
     size_t sample_count;
     int again;        /* set by `initial`: the engine clears it, and calls initial_point and `initial` once more */
     p2p_vec personal; /* set by start: the personalised model of this node, which the method updates; no data: none */
-    int whole_layers; /* set by start, with by_parts: the method works layer by layer, so no part may cut a layer */
-    /**
-     * Set by start, with by_parts: `send` may also run after receive_point and its gradient, with the same result. The
-     * engine can then limit the messages in transit. A method without receive_point need not set it.
-     */
-    int send_can_wait;
-    /**
-     * Set by start, with by_parts: a gradient that is not finite always reaches p2p_send, p2p_send_step or
-     * p2p_receive_into in its stage. They return P2P_EDIVERGED, so the engine saves its own check of a long gradient.
-     */
-    int checks_gradient;
-    /**
-     * Set by start, with by_parts: the point of each gradient is x, and `send` keeps nothing in g for later functions.
-     * `send` may then get g in temporary memory, which saves one vector with p2p_node_reported.
-     */
-    int discards_gradient;
-    /**
-     * Set by start, with discards_gradient: the only use of g is the step x - step g at the beginning of a round with one
-     * stage. The method also obeys `stepped`. A program that updates its model itself then saves one vector.
-     */
-    int steps_first;
-    /**
-     * 1: x is already the result of this step, and `send` must not change x. g is then only scratch memory of `send`.
-     * The engine chooses this in each round, and only with steps_first.
-     */
-    int stepped;
+    p2p_separability separable; /* set by start; default: P2P_INSEPARABLE */
 } p2p_context;
 
 /**
@@ -139,10 +119,8 @@ typedef struct {
  *
  * The engine provides all gradients, because a gradient may take long, and the program may compute it layer by layer.
  * The point functions send_point and receive_point return the point of the gradient, or p2p_nothing if none is
- * needed. The gradient is then in m->g. A method that needs two gradients has two stages. Local steps are passes
- * through the stages (p2p_repeat). A stage in which no node sends costs no communication.
- *
- * With P2P_PROBLEM_UPDATES, a point function may write the point to m->g and return it. This saves one vector.
+ * needed. The gradient is then in m->g, so the point must not be m->g. A method that needs two gradients has two
+ * stages. Local steps are passes through the stages (p2p_repeat). A stage in which no node sends costs no communication.
  */
 typedef struct {
     p2p_view (*send_point)(void *self, p2p_context *m); /* point of the gradient for send */
@@ -245,12 +223,14 @@ enum {
      * nonzero entries. The root forwards the gathered messages instead if they are shorter. `others` never relay.
      */
     P2P_RELAY = 2048,
-    /* P2P_GOSSIP or P2P_ALL_REDUCE without p2p_sent. Gossip has only Laplacians in `receive`, so swarm key `state` applies.
-     * With P2P_SUMMED, the method does not change the sent vector before `receive`, which calls p2p_receive once. */
+    /**
+     * The method depends only on the weighted sum of the messages, never on a single one, so it does not call p2p_sent.
+     * P2P_GOSSIP: it uses only Laplacians, in `receive`, and the swarm key `state` applies. P2P_ALL_REDUCE: with
+     * P2P_SUMMED, the sent vector is borrowed until `receive`, which calls p2p_receive once.
+     */
     P2P_SUM_ONLY = 4096,
-    P2P_UNCHANGED = 8192, /* P2P_GOSSIP: the sent vector does not change before it is mixed, which saves a pass */
-    P2P_WIDENS = 16384, /* p2p_range: a node widens its range if its reference cannot follow, also without failures */
-    P2P_ONE_MODEL = 32768, /* P2P_ALL_REDUCE of a part of x: x is common, so a node that rejoins copies it */
+    P2P_WIDENS = 8192, /* p2p_range: a node widens its range if its reference cannot follow, also without failures */
+    P2P_ONE_MODEL = 16384 /* P2P_ALL_REDUCE of a part of x: x is common, so a node that rejoins copies it */
 };
 
 /**
@@ -306,10 +286,9 @@ P2P_API p2p_status p2p_open(p2p_context *m, p2p_collective **out, const p2p_coll
 
 /** Lifetime of a vector. */
 typedef enum {
-    P2P_SCRATCH,       /* valid within a round */
-    P2P_OWN,           /* state of this node, saved in checkpoints */
-    P2P_COMMON,        /* equal at all nodes; a node that rejoins copies it from another node */
-    P2P_SHARED_SCRATCH /* valid within one function of a stage, and not zeroed. All such vectors may share their memory */
+    P2P_SCRATCH, /* valid within a round */
+    P2P_OWN,     /* state of this node, saved in checkpoints */
+    P2P_COMMON   /* equal at all nodes; a node that rejoins copies it from another node */
 } p2p_keeping;
 
 /** Allocate a zeroed vector of dim entries; 0: as many as the iterate. */
@@ -368,11 +347,6 @@ P2P_API p2p_status p2p_options_parse(const char *family, const p2p_entry *entry,
  * compressors that keep state.
  */
 P2P_API p2p_status p2p_send(p2p_context *m, p2p_collective *c, p2p_view x);
-/**
- * y = m->x - m->step g - m->step d, followed by p2p_send of y. With references, both share one pass over the vectors.
- * All vectors have the shape of the iterate. d may be p2p_nothing, and y may be one of the operands. Errors as in p2p_send.
- */
-P2P_API p2p_status p2p_send_step(p2p_context *m, p2p_collective *c, p2p_view g, p2p_view d, p2p_vec y);
 /** Send a change d of the references: C(d) instead of C(x - h). */
 P2P_API p2p_status p2p_send_change(p2p_context *m, p2p_collective *c, p2p_view d);
 /**
@@ -403,17 +377,14 @@ P2P_API int p2p_select(p2p_context *m, const unsigned char *sends);
  * @return P2P_OK; P2P_EIO: the root has failed. z is unchanged at nodes that get no result.
  */
 P2P_API p2p_status p2p_receive(p2p_context *m, p2p_collective *c, p2p_vec z);
-/**
- * z = a y + b r in one pass, with r the result of p2p_receive. y is not read if a = 0. Only for P2P_GOSSIP.
- * P2P_EDIVERGED: y is not finite. Only the weighted mean of uncompressed messages without references checks this.
- */
+/** z = a y + b r, with r the result of p2p_receive. z may be y, and y is not read if a = 0. Only for P2P_GOSSIP. */
 P2P_API p2p_status p2p_receive_into(p2p_context *m, p2p_collective *c, double a, p2p_view y, double b, p2p_vec z);
 /**
  * s = sum_j w_ij (v_i - v_j), with i this node. If duals is not NULL, also d_ij += gain w_ij (v_i - v_j). s may have
  * no data.
  */
 P2P_API p2p_status p2p_laplacian(p2p_context *m, p2p_collective *c, double gain, p2p_duals *duals, p2p_vec s);
-/** As p2p_laplacian, but z = y + a s in the same pass. z may be y. */
+/** The consensus step z = y + a s, with s and the duals as in p2p_laplacian. z may be y. */
 P2P_API p2p_status p2p_laplacian_into(p2p_context *m, p2p_collective *c, double gain, p2p_duals *duals, p2p_view y,
                                       double a, p2p_vec z);
 /** q = the vector that this node has sent, as receivers decode it. */

@@ -94,8 +94,6 @@ typedef struct {
     p2p_error error; /* with P2P_END_FAILED: the failure */
     /** With P2P_EVENT_GRADIENT: number of the minibatch. Equal numbers mean equal samples. UINT32_MAX: all samples. */
     uint32_t draw;
-    /** With P2P_EVENT_GRADIENT: 1 if the vectors have several parts. Only then can p2p_node_layer send a layer early. */
-    int divided;
 } p2p_event;
 
 /**
@@ -343,14 +341,6 @@ P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *even
  * @return P2P_OK; P2P_EINVAL: the node does not wait for this layer; P2P_EDIVERGED: as in p2p_node_next.
  */
 P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
-
-/**
- * Own loop without g: the entries of x that p2p_node_layer has taken. A program that reports a predicted layer can
- * check it later without a copy of its own. The view is valid until the last layer of this gradient is reported.
- *
- * @return no data: the layer is not reported, no layer is awaited, or the method needs this memory.
- */
-P2P_API p2p_view p2p_node_reported(p2p_node *self, size_t layer);
 
 /**
  * Ask all nodes to end after the same round. Signal handlers and other threads may call this function at any time.

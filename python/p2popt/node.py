@@ -189,14 +189,8 @@ class Node:
         """Report that one layer of the gradient is final. With the swarm key `part`, the node can send it at once."""
         check(lib.p2p_node_layer(self._node, index))
 
-    def _reported(self, index: int) -> np.ndarray | None:
-        """Return the entries of x that `layer` has taken, if the node keeps them. They are borrowed until `next`."""
-        view = lib.p2p_node_reported(self._node, index)
-        return array_of(view) if view.data else None
-
-    def _is_divided(self) -> bool:
-        """Return True if the node awaits a gradient, and sends it in several parts."""
-        return self._event.kind == lib.P2P_EVENT_GRADIENT and bool(self._event.divided)
+    def _reported(self, index: int) -> None:
+        """The node keeps no copy of a layer that it has taken, so the overlap of p2popt.torch keeps its own."""
 
     def _point(self) -> np.ndarray | None:
         """Return what `next` has written to x, if the node awaits its gradient. It is borrowed until `layer`."""

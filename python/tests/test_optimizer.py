@@ -401,25 +401,6 @@ def test_the_overlap_keeps_no_copy_of_the_model(method):
         assert 0 < vectors < 0.2
 
 
-def test_there_is_no_overlap_if_the_node_sends_whole_vectors():
-    steps = []
-
-    class Counting(torch.optim.SGD):
-        def step(self):
-            steps.append(self)
-
-    model = nn.ParameterList(torch.zeros(2**18) for _ in range(3))
-    optimizer = Optimizer(
-        Counting(model.parameters(), lr=1), model, local_swarm(1, rank=0, method="streaming-diloco")
-    )
-    for _ in range(5):
-        optimizer.zero_grad()
-        sum(parameter.sum() for parameter in model).backward()
-        optimizer.step()
-    optimizer.leave()
-    assert steps == 5 * [optimizer.optimizer]
-
-
 @pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
 def test_half_precision_takes_two_bytes(dtype):
     def node(swarm):

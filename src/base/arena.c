@@ -140,7 +140,7 @@ p2pi_arena_scratch(p2pi_arena *self, void *pointer, size_t count, size_t size)
     scratch_array *a = p2pi_arena_take(self, sizeof *a);
 
     memcpy(pointer, &data, sizeof data);
-    if (a == NULL || self->next_slot == P2PI_SCRATCH_SLOTS)
+    if (a == NULL || self->next_slot == P2PI_CALLER_SLOT)
         return;
     *a = (scratch_array){ self->scratch, pointer, data, count * size, self->next_slot++ };
     self->scratch = a;
@@ -173,4 +173,18 @@ p2pi_arena_share(p2pi_arena *self, p2pi_slots *scratch)
     for (const scratch_array *a = self->scratch; a != NULL; a = a->next)
         memcpy(a->pointer, &scratch->data[a->slot], sizeof a->data);
     return grown;
+}
+
+p2p_status
+p2pi_arena_reserve(p2pi_arena *self, p2pi_slots *scratch, size_t bytes)
+{
+    void *data;
+
+    if (bytes <= scratch->bytes[P2PI_CALLER_SLOT])
+        return P2P_OK;
+    if ((data = p2pi_arena_take(self, bytes)) == NULL)
+        return P2P_ENOMEM;
+    scratch->data[P2PI_CALLER_SLOT] = data;
+    scratch->bytes[P2PI_CALLER_SLOT] = bytes;
+    return P2P_OK;
 }

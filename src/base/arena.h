@@ -21,7 +21,8 @@ void p2pi_arena_destroy(p2pi_arena **self);
 
 /* ---- scratch arrays, which objects can share if they never run at the same time */
 
-enum { P2PI_SCRATCH_SLOTS = 64 };
+/** The objects leave the last slot to their caller, who can thus pass them a scratch array. */
+enum { P2PI_SCRATCH_SLOTS = 65, P2PI_CALLER_SLOT = P2PI_SCRATCH_SLOTS - 1 };
 
 /** The longest array of each slot. Set all members to 0 first. */
 typedef struct {
@@ -41,5 +42,7 @@ size_t p2pi_arena_free_slot(const p2pi_arena *self);
 void p2pi_arena_seek_slot(p2pi_arena *self, size_t slot);
 /** Use the longest array of each slot. Returns 1 if one of these is new in `scratch`; it lives as long as this arena. */
 int p2pi_arena_share(p2pi_arena *self, p2pi_slots *scratch);
+/** Let P2PI_CALLER_SLOT have at least this number of bytes. A new array lives as long as this arena. P2P_ENOMEM. */
+p2p_status p2pi_arena_reserve(p2pi_arena *self, p2pi_slots *scratch, size_t bytes);
 
 #endif

@@ -30,7 +30,6 @@ typedef struct {
     p2p_collective *compact;  /* the gossip that stores sums or 16 bits (storage.h); NULL: none */
     void **source, **target;  /* scratch for kernels: one operand, result and weight for each member */
     double *weight;
-    int rereads; /* an all-reduce reads its vector again in later hops */
 } p2pi_comm;
 
 /** self->group is ready. aggregator and channel are specs, or NULL. */

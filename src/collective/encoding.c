@@ -85,12 +85,11 @@ decodes_on_arrival(const p2p_collective *c, size_t dim, const p2pi_transfer *mod
     return c->shape.dim <= P2PI_SHORT_VECTOR && c->comm->group.nodes <= FEW_NODES && c != c->comm->compact;
 }
 
-/* A node with references decodes its own message. It keeps no echo if it is short of memory. */
+/* A node with references decodes its own message. It keeps no echo if the user asks for a state of 16 bits. */
 static int
 keeps_echo(const p2p_collective *c)
 {
-    return c->memory == P2P_REFERENCE && c->shape.dim > P2PI_SHORT_VECTOR && c->comm->storage <= P2PI_STORE_SUM &&
-           !(p2p_problem_flags(c->comm->problem) & P2P_PROBLEM_UPDATES);
+    return c->memory == P2P_REFERENCE && c->shape.dim > P2PI_SHORT_VECTOR && c->comm->storage <= P2PI_STORE_SUM;
 }
 
 static p2p_status
@@ -149,26 +148,29 @@ p2pi_encoding_open(p2p_collective *c, const p2p_collective_config *config, p2pi_
     return st;
 }
 
+/* Error feedback and references correct the compression error. So does a compressor whose state is no statistic. */
 static p2p_status
-refuse_second_memory(const char *spec)
+refuse_second_memory(const p2p_collective *c)
 {
-    if (strncmp(spec, "ef14(", 5) != 0)
+    const p2p_compressor *compressor = c->transfers->compressor;
+
+    if (compressor == NULL || (traits_of(compressor) & (P2P_STATEFUL | P2P_ADAPTIVE)) != P2P_STATEFUL)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,
-                    "compressor \"%s\" and the method would both correct the compression error, "
-                    "which diverges; use the compressor inside it",
-                    spec);
+                    "compressor \"%s\" and method \"%s\" would both correct the compression error, which diverges; "
+                    "use a compressor without a memory, such as topk",
+                    p2p_compressor_spec(compressor), c->comm->method);
 }
 
 p2p_status
 p2pi_encoding_open_compact(p2p_collective *c, const p2p_collective_config *config)
 {
     const p2pi_transfer model = { .stream = c->stream > 0 ? c->stream - 1 : 0, .flags = P2PI_UNCHECKED };
-    const p2p_status st = refuse_second_memory(config->compressor);
+    p2p_status st;
 
     c->comm->compact = c;
     c->comm->group.tracked = 1;
-    return st == P2P_OK ? p2pi_encoding_open(c, config, model) : st;
+    return (st = p2pi_encoding_open(c, config, model)) == P2P_OK ? refuse_second_memory(c) : st;
 }
 
 static p2p_status
@@ -194,7 +196,7 @@ p2pi_encoding_open_memory(p2p_collective *c, const p2p_collective_config *config
     if (c->memory == P2P_ERROR_IF_BIASED)
         c->memory = traits_of(c->transfers->compressor) & (P2P_UNBIASED | P2P_LOSSLESS | P2P_STATEFUL) ? P2P_FORGET
                                                                                                        : P2P_ERROR;
-    if (c->memory == P2P_FORGET || (st = refuse_second_memory(config->compressor)) != P2P_OK)
+    if (c->memory == P2P_FORGET || (st = refuse_second_memory(c)) != P2P_OK)
         return st;
     if (c->memory == P2P_ERROR) {
         st = p2pi_comm_vector(c->comm, c->shape.dim, &c->stored);

@@ -76,15 +76,6 @@ p2pi_gossip_add_and_use(p2p_vec e, double c, p2p_view s, p2pi_gossip_result out)
 }
 
 void
-p2pi_gossip_descend(p2pi_descent v, p2p_vec y)
-{
-    if (y.type == P2P_F32)
-        gossip_descend_f32(v, y.dim, y.data);
-    else
-        gossip_descend_f64(v, y.dim, y.data);
-}
-
-void
 p2pi_gossip_sum(size_t count, void *const *dual, p2p_vec sum)
 {
     if (sum.type == P2P_F32)

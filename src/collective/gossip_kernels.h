@@ -25,14 +25,6 @@ typedef struct {
 /** e += c s, and use s in the same pass. */
 void p2pi_gossip_add_and_use(p2p_vec e, double c, p2p_view s, p2pi_gossip_result out);
 
-/** y = x - step g - step d, and change = y - e. d may be NULL. If e is NULL, change is not written. */
-typedef struct {
-    double step;
-    const void *x, *g, *d, *e;
-    void *change;
-} p2pi_descent;
-void p2pi_gossip_descend(p2pi_descent v, p2p_vec y);
-
 /** Use a Laplacian that exists as a vector. */
 void p2pi_gossip_use(p2p_view s, p2pi_gossip_result out);
 

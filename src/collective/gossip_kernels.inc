@@ -162,38 +162,6 @@ FN(gossip_add_and_use)(REAL *e, REAL c, const REAL *s, p2pi_gossip_result out)
 }
 
 STRIP_FUNCTION void
-FN(descent_strip)(const p2pi_descent *v, REAL *y, size_t start, size_t n)
-{
-    const REAL *x = STRIP_AT((const REAL *)v->x, start), *g = STRIP_AT((const REAL *)v->g, start), a = (REAL)-v->step;
-
-    if (v->d != NULL) {
-        const REAL *d = STRIP_AT((const REAL *)v->d, start);
-
-        FOR_STRIP(i, n)
-            y[start + i] = x[i] + a * g[i] + a * d[i];
-    } else
-        FOR_STRIP(i, n)
-            y[start + i] = x[i] + a * g[i];
-    if (v->e != NULL) {
-        const REAL *e = STRIP_AT((const REAL *)v->e, start);
-        REAL *change = STRIP_AT((REAL *)v->change, start);
-
-        FOR_STRIP(i, n)
-            change[i] = y[start + i] - e[i];
-    }
-}
-
-P2PI_CLONES static void
-FN(gossip_descend)(p2pi_descent v, size_t dim, REAL *y)
-{
-    size_t start = 0;
-
-    for (; start + STRIP <= dim; start += STRIP)
-        FN(descent_strip)(&v, y, start, STRIP);
-    FN(descent_strip)(&v, y, start, dim % STRIP);
-}
-
-STRIP_FUNCTION void
 FN(innovation_strip)(const REAL *y, const REAL *e, FN(gossip_loose) * q, REAL *flags, size_t start, size_t n)
 {
     y = STRIP_AT(y, start);

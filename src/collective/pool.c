@@ -19,19 +19,18 @@ typedef struct member {
 
 struct p2pi_pool {
     member *members, *private; /* private ones are never given to a second caller */
-    void *scratch;
-    size_t bytes;
-    p2pi_slots work; /* of the shared members */
-    void *shared;    /* of the methods */
-    size_t shared_bytes;
-    p2pi_arena *arena; /* of `shared` and its predecessors; NULL: none yet */
+    p2pi_slots scratch;        /* of the shared members, and of the caller */
+    p2pi_arena *arena;         /* of the slot of the caller */
 };
 
 p2p_status
 p2pi_pool_new(p2pi_pool **out)
 {
-    *out = calloc(1, sizeof **out);
-    return *out ? P2P_OK : p2pi_fail_memory("pool", sizeof **out);
+    if ((*out = calloc(1, sizeof **out)) == NULL)
+        return p2pi_fail_memory("pool", sizeof **out);
+    if (p2pi_arena_new(&(*out)->arena) != P2P_OK)
+        p2pi_pool_destroy(out);
+    return *out != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
 static void
@@ -51,7 +50,6 @@ p2pi_pool_destroy(p2pi_pool **self)
         return;
     free_list((*self)->members);
     free_list((*self)->private);
-    free((*self)->scratch);
     p2pi_arena_destroy(&(*self)->arena);
     free(*self);
     *self = NULL;
@@ -90,10 +88,10 @@ fits(const member *m, p2pi_layers layers, const p2p_shape *shape)
 static void
 share_scratch(p2pi_pool *self)
 {
-    if (!p2pi_compressor_share(self->members->compressor, &self->work))
+    if (!p2pi_compressor_share(self->members->compressor, &self->scratch))
         return;
     for (member *m = self->members->next; m != NULL; m = m->next)
-        p2pi_compressor_share(m->compressor, &self->work);
+        p2pi_compressor_share(m->compressor, &self->scratch);
 }
 
 p2p_status
@@ -167,38 +165,13 @@ p2pi_pool_claim(p2pi_pool *self, p2p_compressor **compressor)
 p2p_status
 p2pi_pool_reserve(p2pi_pool *self, size_t bytes)
 {
-    size_t rounded = (bytes + 63) / 64 * 64;
-    void *scratch;
-
-    if (bytes <= self->bytes)
-        return P2P_OK;
-    if (rounded < bytes || (scratch = aligned_alloc(64, rounded)) == NULL)
-        return p2pi_fail_memory("scratch", bytes);
-    free(self->scratch);
-    self->scratch = scratch;
-    self->bytes = rounded;
-    return P2P_OK;
+    return p2pi_arena_reserve(self->arena, &self->scratch, bytes);
 }
 
 void *
 p2pi_pool_scratch(p2pi_pool *self)
 {
-    return self->scratch;
-}
-
-/* The size at least doubles, so all earlier blocks together are shorter than the last one. */
-void *
-p2pi_pool_shared(p2pi_pool *self, size_t bytes)
-{
-    const size_t grown = bytes > 2 * self->shared_bytes ? bytes : 2 * self->shared_bytes;
-
-    if (bytes <= self->shared_bytes)
-        return self->shared;
-    if (self->arena == NULL && p2pi_arena_new(&self->arena) != P2P_OK)
-        return NULL;
-    self->shared = p2pi_arena_take(self->arena, grown);
-    self->shared_bytes = self->shared != NULL ? grown : 0;
-    return self->shared;
+    return self->scratch.data[P2PI_CALLER_SLOT];
 }
 
 p2p_status

@@ -1,6 +1,6 @@
 /*
  * Compressors and scratch memory that the engines of one thread share. A process that simulates thousands of nodes has
- * one pool. The pool owns all compressors that it returns.
+ * one pool. The pool owns all compressors that it returns. Its scratch memory is one set of slots (base/arena.h).
  */
 #ifndef P2PI_POOL_H
 #define P2PI_POOL_H
@@ -26,10 +26,8 @@ p2p_status p2pi_pool_second(p2pi_pool *self, p2p_compressor *first, p2p_compress
 /** Measure E||C(v) - v||^2 / E||v||^2 of a compressor of the pool, for normally distributed v. */
 p2p_status p2pi_pool_compressor_error(p2pi_pool *self, const p2p_compressor *compressor, double *error);
 
-/** The scratch memory has at least the reserved bytes, and is aligned to 64 bytes. A reservation may move it. */
+/** The slot of the caller has at least the reserved bytes. A reservation may move it. */
 p2p_status p2pi_pool_reserve(p2pi_pool *self, size_t bytes);
 void *p2pi_pool_scratch(p2pi_pool *self);
-/** Returns memory for P2P_SHARED_SCRATCH, valid as long as the pool exists. NULL: there is no memory. */
-void *p2pi_pool_shared(p2pi_pool *self, size_t bytes);
 
 #endif

@@ -59,7 +59,6 @@ struct p2p_collective {
     p2pi_transfer *used;
     p2p_collective *next_active; /* in the order of sending */
     int active, arrived;         /* p2p_send was called; the messages have arrived */
-    const void *original;        /* P2P_UNCHANGED: the vector of which the message of this node is a copy, or NULL */
     double moved;                /* multiple of the messages that was added to the references */
 };
 

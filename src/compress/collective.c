@@ -35,12 +35,6 @@ p2pi_collective_most(p2p_compressor *self)
     return c->scheme->stages != NULL ? P2PI_STAGES_MAX : c->plan.stages;
 }
 
-int
-p2pi_collective_rereads(p2p_compressor *self)
-{
-    return p2pi_collective_most(self) > 1 && !p2pi_compressor_codec(self)->scheme->copies_x;
-}
-
 p2p_status
 p2pi_collective_emit(p2p_compressor *self, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
 {

@@ -23,14 +23,11 @@ size_t p2pi_collective_blocks(p2p_compressor *self, size_t stage);
 /** Most stages that any round has. */
 size_t p2pi_collective_most(p2p_compressor *self);
 
-/** Returns 1 if x is read after stage 0, even without a residual. */
-int p2pi_collective_rereads(p2p_compressor *self);
-
 /**
  * This node's part of a stage.
  *
- * @param x   dim entries, in stage 0; no data in later ones. They must stay until finish if it has a residual, or
- *            if the compressor rereads them. Without a residual, y of finish may be x.
+ * @param x   dim entries, in stage 0; no data in later ones. They must stay until the last emit, and with a residual
+ *            until finish. Without a residual, y of finish may be x.
  * @param env of this node; seed, round, slot and scale are the same at all nodes.
  * @param buf the stage's bytes.
  * @return P2P_OK; P2P_EINVAL as p2p_compressor_encode; P2P_ENOTSUP for a stage of P2PI_REDUCE_NONE.

@@ -144,7 +144,6 @@ typedef struct {
     p2p_status (*absorb)(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf);
     /** y = the vector every node holds (the mean of what nodes sent); residual = x - own contribution, or no data. */
     p2p_status (*finish)(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual);
-    int copies_x; /* stage 0 takes x into the memory of the codec, so no later function reads x */
 } p2pi_scheme;
 
 /* ---- the table of a member */

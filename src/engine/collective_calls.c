@@ -115,40 +115,6 @@ p2p_send_change(p2p_context *m, p2p_collective *c, p2p_view d)
     return send(m, c, d, 1);
 }
 
-/* A filter needs y itself, and plain reals are subtracted while they are encoded. */
-static int
-compresses_difference(const p2p_collective *c)
-{
-    return c != NULL && c->route->laplacian != NULL && c->memory == P2P_REFERENCE && !(c->flags & P2P_REPLACES) &&
-           c->stored.dim == c->comm->shape.dim && !c->used->plain && c->comm->filter == NULL;
-}
-
-/* The scratch memory of an undivided vector is a whole vector. A large model saves it, if g is free after the step. */
-static p2p_vec
-memory_for_change(p2p_context *m, p2p_vec y)
-{
-    if (m->steps_first && y.data != m->g.data && (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
-        return m->g;
-    return p2pi_comm_scratch(&p2pi_part_of(m)->comm, p2p_view_of(m->x));
-}
-
-p2p_status
-p2p_send_step(p2p_context *m, p2p_collective *c, p2p_view g, p2p_view d, p2p_vec y)
-{
-    const p2p_view x = p2p_view_of(m->x);
-    const p2p_vec change = memory_for_change(m, y);
-    const int fused = compresses_difference(c);
-    p2p_status st;
-
-    if ((st = check_shape(m, __func__, g, x)) != P2P_OK ||
-        (st = check_shape(m, __func__, p2p_view_of(y), x)) != P2P_OK ||
-        (d.data != NULL && (st = check_shape(m, __func__, d, x)) != P2P_OK))
-        return st;
-    p2pi_gossip_descend((p2pi_descent){ m->step, x.data, g.data, d.data, fused ? c->stored.data : NULL, change.data },
-                        y);
-    return send(m, c, p2p_view_of(fused ? change : y), fused);
-}
-
 p2p_status
 p2p_sent(p2p_context *m, p2p_collective *c, p2p_vec q)
 {
@@ -217,8 +183,6 @@ p2p_receive_into(p2p_context *m, p2p_collective *c, double a, p2p_view y, double
         (st = check_shape(m, __func__, p2p_view_of(z), c->shape)) != P2P_OK ||
         (a != 0 && (st = check_shape(m, __func__, y, c->shape)) != P2P_OK))
         return st;
-    if (y.data == m->g.data && (p2p_problem_flags(m->problem) & P2P_PROBLEM_ZERO))
-        a = 0; /* this saves a pass over zeros */
     return p2pi_mix(c, a, a != 0 ? y : p2p_view_of(z), b, z);
 }
 

@@ -30,7 +30,6 @@ typedef struct {
     int common;      /* all nodes have the same model */
     int uniform;     /* all neighbours get every vector */
     int divided;     /* the vectors have several parts (part.h) */
-    int subtracts;   /* a single layer is reported as the point minus its gradient (p2pi_engine_gradient) */
     size_t messages; /* maximum number of messages in a hop */
     size_t longest;  /* maximum bytes of a message */
     size_t shared;   /* bytes of p2pi_engine_shared_export */
@@ -71,16 +70,8 @@ void p2pi_engine_round(p2pi_engine *self, uint32_t round);
 p2p_status p2pi_engine_next(p2pi_engine *self, p2pi_task *task);
 /** Returns 0 if p2pi_engine_next would return P2PI_TASK_TIME again: a gradient or a filter is not ready. */
 int p2pi_engine_ready(const p2pi_engine *self);
-/**
- * Report that a layer of the gradient is final. SIZE_MAX: all layers. With traits.subtracts, a driver that reports single
- * layers must report all layers singly. Their entries then stay unchanged until the last report.
- */
+/** Report that a layer of the gradient is final. SIZE_MAX: all layers. */
 void p2pi_engine_gradient(p2pi_engine *self, size_t layer);
-/**
- * Returns the iterate if this round is `stepped` (p2popt/method.h), else no data. The iterate is then the point of the
- * gradient. The driver replaces each layer by the point minus its gradient before the report, and does not write g.
- */
-p2p_vec p2pi_engine_stepped(const p2pi_engine *self);
 
 /**
  * Returns len bytes for one of traits.messages places, or NULL. They must not change until the next hop is closed.

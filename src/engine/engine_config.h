@@ -11,6 +11,8 @@
 
 /** A chunk stays in the cache between the passes of a method, and its header costs nothing. */
 enum { P2PI_CHUNK_BYTES = 1 << 20 };
+/** The budget of config.window. It decides the hops, so the handshake compares it. */
+enum { P2PI_WINDOW_BYTES = 128 << 20 };
 
 /** Objects are borrowed until the engine is destroyed. Specs and `start` are copied. */
 typedef struct {
@@ -33,7 +35,8 @@ typedef struct {
     const p2p_filter *filter;     /* NULL: none */
     size_t part;                  /* minimum bytes of a part of whole layers (part.h); 0: no such parts */
     size_t chunk;                 /* without `part`: bytes of a chunk (chunks.h); 0: no chunks */
-    size_t threads;               /* that work on parts, with the calling one; 0, or with a filter: 1 */
+    size_t window;  /* bytes of the messages of chunks that a node holds at once (windows.h); 0: no limit */
+    size_t threads; /* that work on parts, with the calling one; 0, or with a filter: 1 */
 } p2pi_engine_config;
 
 #endif

@@ -131,7 +131,7 @@ p2pi_engine_explain(const p2pi_engine *self, p2p_status st)
 {
     if (st != P2P_EDIVERGED)
         return st;
-    if (self->gradients.unchecked) /* if the gradient is the cause, its message replaces that of the method */
+    if (self->gradients.unchecked) /* if the gradient is the cause, this message names the entry */
         p2pi_problem_check_grad(self->gradients.problem, p2p_view_of(self->gradients.g));
     return p2pi_fail_context(
         st, "diverged in round %u with %s%s", (unsigned)self->at.round, p2pi_engine_parameters(self),

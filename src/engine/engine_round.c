@@ -99,14 +99,6 @@ p2pi_engine_run_initial(p2pi_engine *self)
     self->initialised = !p2pi_first_part(self)->context.again;
 }
 
-/* The new values of a program are x - step g if its update is neither scaled nor clipped. A common x must stay common. */
-static int
-can_be_stepped(const p2pi_engine *self, const p2pi_part *part)
-{
-    return part->context.steps_first && self->traits.subtracts && self->traits.divided && !self->traits.common &&
-           part->context.step == 1 && part->options->clip_value == 0;
-}
-
 static p2p_status
 begin_round(p2pi_engine *self)
 {
@@ -117,7 +109,6 @@ begin_round(p2pi_engine *self)
         p2pi_part *part = self->parts.at[i];
 
         p2pi_options_round(part, round, self->at.has_run && part->context.round + 1 == round);
-        part->context.stepped = can_be_stepped(self, part);
         p2pi_group_round(&part->comm.group, round);
         part->comm.hop.number = 0;
     }
@@ -152,18 +143,6 @@ begin_stage(p2pi_engine *self, p2pi_task *task)
     return ask_gradient(self, first->stage->send_point, task);
 }
 
-/* The driver may read the reported layers until the gradient is complete. A stepped round does not touch g at all. */
-static p2p_status
-send_without_g(p2pi_engine *self, p2pi_part *const *parts, size_t count)
-{
-    p2p_status st;
-
-    p2pi_gradients_lend(&self->gradients, parts, count);
-    st = p2pi_workers_run(self->workers, p2pi_stage_send, parts, count);
-    p2pi_gradients_reclaim(&self->gradients, &self->parts, parts, count);
-    return st;
-}
-
 /* Each thread encodes one part, and these parts travel while the next ones are encoded. A filter waits for all parts. */
 static p2p_status
 encode(p2pi_engine *self)
@@ -177,8 +156,6 @@ encode(p2pi_engine *self)
         count++;
     self->at.encoded += count;
     self->at.action = first->comm.filter == NULL ? P2PI_HAND_OUT : count < left ? P2PI_ENCODE : P2PI_FILTER;
-    if (first->hop == 0 && (first->context.stepped || (self->traits.subtracts && self->gradients.pending > 0)))
-        return send_without_g(self, next, count);
     return p2pi_workers_run(self->workers, first->hop == 0 ? p2pi_stage_send : p2pi_stage_next_hop, next, count);
 }
 
@@ -340,21 +317,10 @@ await_messages(p2pi_engine *self, p2pi_task *task)
 
 /* ---- tasks */
 
-/* The parts of later windows subtract now, because p2pi_engine_follow may change x before they send. */
 void
 p2pi_engine_gradient(p2pi_engine *self, size_t layer)
 {
-    const int subtracts = self->traits.subtracts && layer != SIZE_MAX && self->gradients.pending > 0;
-
     p2pi_gradients_report(&self->gradients, layer);
-    if (subtracts && self->gradients.pending == 0 && !p2pi_first_part(self)->context.stepped)
-        p2pi_gradients_subtract(&self->parts);
-}
-
-p2p_vec
-p2pi_engine_stepped(const p2pi_engine *self)
-{
-    return p2pi_first_part(self)->context.stepped ? self->x : (p2p_vec){ 0 };
 }
 
 int

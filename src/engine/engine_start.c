@@ -101,7 +101,7 @@ watch_movement(p2pi_engine *self)
 /* ---- the start */
 
 static p2pi_engine_traits
-traits_of(const p2pi_parts *parts, const p2pi_engine_config *config)
+traits_of(const p2pi_parts *parts)
 {
     const p2pi_part *first = parts->at[0];
     const p2pi_group *g = &first->comm.group;
@@ -113,8 +113,6 @@ traits_of(const p2pi_parts *parts, const p2pi_engine_config *config)
     t.repeats = g->graph != P2PI_STAR && p2pi_resync_has_common(&first->comm);
     t.uniform = (!(first->uses & P2PI_USES_ROOT) || g->graph == P2PI_COMPLETE) && (g->sends == NULL || g->tracked);
     t.divided = parts->count > 1;
-    t.subtracts = config->gradient.data != NULL && (p2p_problem_flags(config->problem) & P2P_PROBLEM_UPDATES) &&
-                  first->context.discards_gradient && config->filter == NULL;
     for (size_t i = 0; i < parts->count; i++) {
         const p2pi_comm *comm = &parts->at[i]->comm;
 
@@ -139,7 +137,7 @@ start_parts(p2pi_engine *self, p2pi_engine_config config)
         return st;
     p2pi_windows_choose(&self->parts, &config);
     self->at.end = p2pi_window_end(&self->parts, 0);
-    self->traits = traits_of(&self->parts, &config);
+    self->traits = traits_of(&self->parts);
     self->threads = config.threads < self->parts.count ? config.threads : self->parts.count;
     return self->threads > 1 ? p2pi_workers_new(&self->workers, self->threads - 1) : P2P_OK;
 }

@@ -29,7 +29,7 @@ p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi
 
     *self = (p2pi_gradients){ config->problem, config->batch, .g = shape, .joined = shape, .timed = config->timed };
     if ((self->samples = p2pi_arena_array(arena, self->batch.size, sizeof *self->samples)) == NULL ||
-        ((config->part > 0 || p2pi_chunk_entries(p2p_view_of(shape), config->chunk) > 0 || has_updates(self)) &&
+        ((config->part > 0 || p2pi_chunk_entries(p2p_view_of(shape), config->chunk) > 0) &&
          (self->joined.data = p2pi_arena_take(arena, p2pi_bytes_of(shape))) == NULL))
         return P2P_ENOMEM;
     /* If f = 0, the driver computes no gradient. */
@@ -62,7 +62,7 @@ join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *
         *x = p2pi_stage_point(part, point);
         if (part->mistake != NULL)
             return p2pi_part_status(part, P2P_OK);
-        if (x->data == NULL || (parts->count == 1 && x->data != self->g.data))
+        if (x->data == NULL || parts->count == 1)
             continue;
         if (whole.data != joined.data && x->data != part->context.x.data) {
             if (i > 0)
@@ -74,14 +74,6 @@ join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *
         *x = p2p_view_of(whole);
     }
     return P2P_OK;
-}
-
-/* A limit on the entries, or a filter, could hide an infinite entry from the method. */
-static int
-method_checks(const p2pi_gradients *self, const p2pi_part *part)
-{
-    return part->context.checks_gradient && part->context.g.dim < self->g.dim && part->stage != NULL &&
-           part->options->clip_value == 0 && part->comm.filter == NULL;
 }
 
 static p2p_status
@@ -97,12 +89,19 @@ compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
                                self->samples, &count);
     if (st == P2P_OK)
         st = p2pi_problem_unchecked_grad(self->problem, x, count > 0 ? samples : NULL, count, self->g);
-    self->unchecked = st == P2P_OK && method_checks(self, p2pi_part_of(m));
-    if (st == P2P_OK && !self->unchecked)
-        st = p2pi_problem_check_grad(self->problem, p2p_view_of(self->g));
     if (self->timed)
         self->seconds += p2pi_clock() - begun;
     return st;
+}
+
+/* In a stage, each of several parts checks its entries just before it uses them, so they are loaded only once. */
+static p2p_status
+check(p2pi_gradients *self, const p2pi_parts *parts)
+{
+    self->unchecked = parts->count > 1 && parts->at[0]->stage != NULL;
+    for (size_t i = 0; i < parts->count; i++)
+        parts->at[i]->unchecked = self->unchecked;
+    return self->unchecked ? P2P_OK : p2pi_problem_check_grad(self->problem, p2p_view_of(self->g));
 }
 
 /* A method may have used g as scratch memory. Pages that are only read cost no memory. */
@@ -119,7 +118,7 @@ p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn 
 {
     const p2p_context *m = &parts->at[0]->context;
     p2p_view at;
-    const p2p_status st = join_points(self, parts, point, &at);
+    p2p_status st = join_points(self, parts, point, &at);
 
     *x = p2p_nothing;
     if (st != P2P_OK || at.data == NULL)
@@ -127,7 +126,7 @@ p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn 
     if (p2p_problem_flags(self->problem) & P2P_PROBLEM_ZERO)
         return restore_zero(self->g);
     if (self->final == NULL)
-        return compute(self, m, at);
+        return (st = compute(self, m, at)) == P2P_OK ? check(self, parts) : st;
     if (m->sample_count > 0)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\" chooses single samples: it needs a problem, not an own loop",
                         m->setting->method);
@@ -154,45 +153,8 @@ p2pi_gradients_cover(const p2pi_gradients *self, const p2pi_part *part)
     const p2p_layer *layer;
     size_t layers;
 
-    if (self->pending == 0 || part->comm.rereads)
-        return self->pending == 0;
+    if (self->pending == 0)
+        return 1;
     p2p_problem_layers(self->problem, &layers, &layer);
     return self->pending < layers && layer[self->pending].offset <= offset_of(self, part);
-}
-
-/* ---- gradients as differences */
-
-/* The point is the iterate, so `joined` is free. */
-void
-p2pi_gradients_lend(const p2pi_gradients *self, p2pi_part *const *parts, size_t count)
-{
-    for (size_t i = 0, used = 0; i < count; used += parts[i++]->context.g.dim) {
-        p2p_context *m = &parts[i]->context;
-        const p2p_vec g = p2pi_slice(self->joined, used, m->g.dim);
-
-        if (!m->stepped)
-            p2p_vec_sub(g, p2p_view_of(m->x), p2p_view_of(m->g));
-        m->g = g;
-    }
-}
-
-/* A part has the same offset in x and in g. */
-void
-p2pi_gradients_reclaim(const p2pi_gradients *self, const p2pi_parts *all, p2pi_part *const *parts, size_t count)
-{
-    const char *x = all->at[all->count - 1]->context.x.data;
-
-    for (size_t i = 0; i < count; i++)
-        parts[i]->context.g.data = (char *)self->g.data + ((char *)parts[i]->context.x.data - x);
-}
-
-void
-p2pi_gradients_subtract(const p2pi_parts *parts)
-{
-    for (size_t i = 0; i < parts->count; i++) {
-        const p2p_context *m = &parts->at[i]->context;
-
-        if (parts->at[i]->has_gradient)
-            p2p_vec_sub(m->g, p2p_view_of(m->x), p2p_view_of(m->g));
-    }
 }

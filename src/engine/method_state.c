@@ -11,25 +11,16 @@ add_state(p2pi_part *self, const char *name, p2p_keeping keeping, p2p_vec v)
 {
     if (self->caller != P2PI_IN_START)
         return p2p_fail(P2P_EINVAL, "method \"%s\": only start may create vectors and numbers", self->setting.method);
-    if (keeping == P2P_SCRATCH || keeping == P2P_SHARED_SCRATCH)
+    if (keeping == P2P_SCRATCH)
         return P2P_OK;
     return p2pi_state_add(&self->comm.states, name, keeping == P2P_COMMON ? P2PI_STATE_COMMON : P2PI_STATE_OWN, v,
                           NULL);
 }
 
-static p2p_status
-shared_vector(const p2pi_comm *comm, size_t dim, p2p_vec *out)
-{
-    *out = (p2p_vec){ NULL, dim > 0 ? dim : comm->shape.dim, comm->shape.type };
-    out->data = p2pi_pool_shared(comm->pool, out->dim > SIZE_MAX / sizeof(double) ? SIZE_MAX : p2pi_bytes_of(*out));
-    return out->data != NULL ? P2P_OK : P2P_ENOMEM;
-}
-
 p2p_status
 p2p_vector(p2p_context *m, const char *name, p2p_keeping keeping, size_t dim, p2p_vec *out)
 {
-    const p2p_status st =
-        (keeping == P2P_SHARED_SCRATCH ? shared_vector : p2pi_comm_vector)(&p2pi_part_of(m)->comm, dim, out);
+    const p2p_status st = p2pi_comm_vector(&p2pi_part_of(m)->comm, dim, out);
 
     return st == P2P_OK ? add_state(p2pi_part_of(m), name, keeping, *out) : st;
 }

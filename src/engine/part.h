@@ -52,6 +52,7 @@ typedef struct {
     size_t hop, hops;
     int rescaled;                   /* p2p_rescale has changed the state in this stage */
     int has_gradient;               /* g is new, and not yet clipped */
+    int unchecked;                  /* a new g may have entries that are not finite */
     const char *mistake;            /* a wrong call of a function that returns no status; NULL: none */
     char warning[P2PI_WARNING_MAX]; /* the oldest unread one, or "" */
 } p2pi_part;

@@ -198,8 +198,10 @@ typedef struct {
 static const char *
 obstacle(const p2pi_part *whole, size_t chunk)
 {
-    if (!whole->context.by_parts || (chunk > 0 && whole->context.whole_layers) || whole->agreed_count > 0 ||
-        whole->comm.basis != NULL || (whole->uses & (P2PI_USES_PAIRWISE | P2PI_USES_RANGE)))
+    const p2p_separability needed = chunk > 0 ? P2P_SEPARABLE_BY_ENTRIES : P2P_SEPARABLE_BY_LAYERS;
+
+    if (whole->context.separable < needed || whole->agreed_count > 0 || whole->comm.basis != NULL ||
+        (whole->uses & (P2PI_USES_PAIRWISE | P2PI_USES_RANGE)))
         return "the method";
     if ((p2p_problem_flags(whole->context.problem) & P2P_PROBLEM_PROX) || !p2pi_prox_is_free(&whole->prox))
         return "the proximal operator";
@@ -320,7 +322,7 @@ start_whole(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v
 static p2p_status
 start_undivided(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
 {
-    const int is_long = v->chunk > 0 && v->x.dim >= P2P_LONG_VECTOR;
+    const int is_long = v->chunk > 0 && v->x.dim >= P2PI_LONG_VECTOR;
     const p2p_status st = start_whole(self, config, v, is_long ? 2 * v->chunk : v->x.dim);
 
     if (!is_long || st == P2P_ENOMEM || v->x.dim > UINT32_MAX ||

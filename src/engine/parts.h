@@ -5,6 +5,9 @@
 #include "engine/engine_config.h"
 #include "engine/part.h"
 
+/** From this number of entries on, a vector with chunks gets the automatic parameters of two chunks. */
+enum { P2PI_LONG_VECTOR = 1 << 22 };
+
 typedef struct {
     p2pi_part **at; /* in the order of sending: the part with the last layers comes first */
     size_t count;

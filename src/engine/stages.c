@@ -41,8 +41,8 @@ p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
     x = point != NULL ? point(self->options, m) : p2p_nothing;
     if (x.data != NULL && (x.dim != m->x.dim || x.type != m->x.type))
         self->mistake = "the point of a gradient must have the size and type of the iterate";
-    if (x.data == m->g.data && !(p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
-        self->mistake = "the point of a gradient may be g only with P2P_PROBLEM_UPDATES";
+    if (x.data == m->g.data)
+        self->mistake = "the point of a gradient must not be g";
     self->has_gradient |= x.data != NULL;
     return x;
 }
@@ -50,6 +50,10 @@ p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
 static p2p_status
 run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
 {
+    const p2p_view g = p2p_view_of(self->context.g);
+
+    if (self->has_gradient && self->unchecked && p2p_vec_first_nonfinite(g) < g.dim)
+        return p2p_fail(P2P_EDIVERGED, "the gradient is not finite");
     if (self->has_gradient)
         p2pi_options_clip(self);
     self->has_gradient = 0;

@@ -5,9 +5,6 @@
 
 #include <math.h>
 
-/* The messages of a node and all its neighbours, in vectors: if there is one window, in the first one, in a later one. */
-static const double only_window = 3.1, first_window = 2.4, later_window = 0.6;
-
 /* A sum has one transfer for each layer. A length that depends on the data counts as 0. */
 static double
 bytes_of_message(const p2p_collective *c)
@@ -40,57 +37,28 @@ bytes_of_part(const p2pi_part *part)
 
 /* On a topology that changes, only few neighbours send in a round. */
 static int
-suits_windows(const p2pi_part *part)
+hears_all_neighbours(const p2pi_group *group)
 {
-    for (size_t i = 0; i < part->method->stage_count; i++)
-        if (part->method->stages[i].receive_point != NULL && !part->context.send_can_wait)
-            return 0;
-    return part->comm.group.sends == NULL || part->comm.group.tracked;
-}
-
-static int
-has_error_feedback(const p2pi_part *part)
-{
-    int found = 0;
-
-    for (const p2p_collective *c = part->collectives; c != NULL; c = c->next)
-        found |= c->memory == P2P_ERROR;
-    return found;
-}
-
-/*
- * A program that updates the model itself has a model and a gradient besides the vectors of the node. The vector of the
- * error feedback leaves even less memory for messages.
- */
-static double
-bytes_of_unit(const p2pi_engine_config *config, double vector, int feedback)
-{
-    const double few_chunks = (feedback ? 2 : 8) * (double)config->chunk; /* their memory is not worth more hops */
-
-    if (!(p2p_problem_flags(config->problem) & P2P_PROBLEM_UPDATES))
-        return vector;
-    return fmax(vector / (feedback ? 16 : 4), fmin(vector, few_chunks));
+    return group->sends == NULL || group->tracked;
 }
 
 void
 p2pi_windows_choose(const p2pi_parts *parts, const p2pi_engine_config *config)
 {
-    double unit = 0, total = 0, capacity;
+    const p2pi_group *group = &parts->at[0]->comm.group;
+    double budget, total = 0, filled = 0; /* bytes for each sender */
 
-    if (parts->count == 1 || config->part > 0 || config->storage == P2PI_STORE_FULL || !suits_windows(parts->at[0]))
+    if (config->window == 0 || parts->count == 1 || config->part > 0 || config->storage == P2PI_STORE_FULL ||
+        !hears_all_neighbours(group))
         return;
-    for (size_t i = 0; i < parts->count; i++) {
-        unit += (double)p2pi_bytes_of(parts->at[i]->context.x);
+    budget = (double)config->window / ((double)p2pi_group_largest_degree(group) + 1);
+    for (size_t i = 0; i < parts->count; i++)
         total += bytes_of_part(parts->at[i]);
-    }
-    unit = bytes_of_unit(config, unit, has_error_feedback(parts->at[0])) /
-           ((double)p2pi_group_largest_degree(&parts->at[0]->comm.group) + 1);
-    capacity = (total <= only_window * unit ? only_window : first_window) * unit;
-    for (size_t i = 0; i < parts->count; i++) {
+    for (size_t i = 0; i < parts->count && total > budget; i++) {
         const double bytes = bytes_of_part(parts->at[i]);
 
-        parts->at[i]->begins_window = i > 0 && bytes > capacity;
-        capacity = (parts->at[i]->begins_window ? later_window * unit : capacity) - bytes;
+        parts->at[i]->begins_window = i > 0 && filled + bytes > budget / 2;
+        filled = parts->at[i]->begins_window ? bytes : filled + bytes;
     }
 }
 

@@ -1,10 +1,9 @@
 /*
  * A window is a run of parts (part.h) that share their hops. It completes a stage before the next window sends.
  *
- * A neighbour is at most one hop ahead, so a node holds the messages of at most two windows. Their size is chosen so
- * that these messages fill about three vectors, for any number of neighbours. With P2P_PROBLEM_UPDATES, they fill a
- * quarter of that, or a sixteenth with error feedback. The first window is the largest one, because it travels during the gradient. All nodes have the same
- * windows, and most swarms need only one.
+ * The messages of a node and of all its neighbours have one budget of bytes, config.window. If the messages of all parts
+ * fit into it, there is only one window. Otherwise each window gets half of it: a neighbour is at most one hop ahead,
+ * so a node holds the messages of at most two windows. All nodes have the same windows.
  */
 #ifndef P2PI_WINDOWS_H
 #define P2PI_WINDOWS_H

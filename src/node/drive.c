@@ -198,15 +198,14 @@ attend(p2pi_driver *self, int got)
         p2pi_zmq_tighten(self->link, p2pi_machine_longest(self->machine));
 }
 
-/* Returns 1 if the step asks for a gradient. A message may change its point, unless the round is stepped. */
+/* Returns 1 if the step asks for a gradient. The point is copied, because a message may change it. */
 static int
 compute(p2pi_driver *self, double now)
 {
     p2p_view point;
 
     p2pi_machine_step(self->machine, now);
-    if ((point = p2pi_machine_point(self->machine, &self->draw)).data != NULL &&
-        p2pi_machine_stepped(self->machine).data == NULL)
+    if ((point = p2pi_machine_point(self->machine, &self->draw)).data != NULL)
         p2p_vec_copy(self->point, point);
     return point.data != NULL;
 }

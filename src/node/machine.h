@@ -72,12 +72,6 @@ void p2pi_machine_tick(p2pi_machine *self, double now);
 p2p_view p2pi_machine_point(const p2pi_machine *self, uint32_t *draw);
 /** Report that a layer of this gradient is final. SIZE_MAX: all layers. */
 void p2pi_machine_gradient(p2pi_machine *self, size_t layer);
-/** Returns 1 if the engine has the trait `subtracts`: a single layer is reported as the point minus its gradient. */
-int p2pi_machine_subtracts(const p2pi_machine *self);
-/** Returns the trait `divided` of the engine, or 0 without an engine. */
-int p2pi_machine_is_divided(const p2pi_machine *self);
-/** As p2pi_engine_stepped, while the node is in its rounds. Else no data. */
-p2p_vec p2pi_machine_stepped(const p2pi_machine *self);
 
 /** Ask the swarm to stop. Before the first round, the node ends at once. */
 void p2pi_machine_stop(p2pi_machine *self, double now);

@@ -1,7 +1,6 @@
 #include "node/own_loop.h"
 
 #include "base/fail.h"
-#include "base/os/os_memory.h"
 #include "base/sized.h"
 
 #include <stdlib.h>
@@ -68,7 +67,6 @@ p2pi_own_loop_init(p2pi_own_loop *self, const p2p_own_loop *given)
     if (self->point.data == NULL || self->awaited == NULL)
         return p2pi_fail_memory("own loop", own.x.dim * p2p_dtype_size(own.x.type));
     p2p_vec_copy(self->point, p2p_view_of(own.x));
-    self->point_is_written = 1;
     return P2P_OK;
 }
 
@@ -81,17 +79,11 @@ p2pi_own_loop_clear(p2pi_own_loop *self)
 }
 
 p2p_view
-p2pi_own_loop_ask(p2pi_own_loop *self, const p2pi_machine *machine)
+p2pi_own_loop_ask(p2pi_own_loop *self)
 {
-    const p2p_vec stepped = p2pi_machine_stepped(machine);
-    const p2p_view point = p2p_view_of(stepped.data != NULL ? stepped : self->point);
-
-    if (stepped.data != NULL && self->point_is_written)
-        p2pi_os_discard_pages(self->point.data, point.dim * p2p_dtype_size(point.type));
-    self->point_is_written = stepped.data == NULL;
-    p2p_vec_copy(self->x, point);
+    p2p_vec_copy(self->x, p2p_view_of(self->point));
     memset(self->awaited, 1, self->layer_count);
-    return point;
+    return p2p_view_of(self->point);
 }
 
 int
@@ -129,22 +121,13 @@ check_layer(const p2pi_own_loop *self, const p2p_layer *layer)
     return p2p_fail(P2P_EDIVERGED, "own loop: the gradient is not finite in layer %s, entry %zu", layer->name, bad);
 }
 
-/* Returns the vector that takes the reported layers. */
-static p2p_vec
-destination(const p2pi_own_loop *self)
-{
-    return self->stepped.data != NULL ? self->stepped : self->g;
-}
-
 static void
 pass_layer(p2pi_own_loop *self, size_t i, p2pi_machine *machine)
 {
-    const p2p_vec g = layer_of(destination(self), &self->layers[i]);
+    const p2p_vec g = layer_of(self->g, &self->layers[i]);
     const p2p_view x = p2p_view_of(layer_of(self->x, &self->layers[i]));
 
-    if (p2pi_machine_subtracts(machine))
-        p2p_vec_copy(g, x);
-    else if (is_in_place(self))
+    if (is_in_place(self))
         p2p_vec_sub(g, p2p_view_of(g), x);
     self->awaited[i] = 0;
     p2pi_machine_gradient(machine, i);
@@ -158,9 +141,7 @@ take_whole(p2pi_own_loop *self, p2pi_machine *machine)
 
     if (!p2pi_own_loop_awaits_all(self) || p2p_vec_first_nonfinite(given) < given.dim)
         return 0;
-    if (self->stepped.data != NULL)
-        p2p_vec_copy(self->stepped, given);
-    else if (is_in_place(self))
+    if (is_in_place(self))
         p2p_vec_sub(self->g, p2p_view_of(self->g), given);
     memset(self->awaited, 0, self->layer_count);
     p2pi_machine_gradient(machine, P2P_ALL_LAYERS);
@@ -187,8 +168,6 @@ p2pi_own_loop_take(p2pi_own_loop *self, size_t layer, p2pi_machine *machine)
 {
     if (self->problem == NULL)
         return p2p_fail(P2P_EINVAL, "the node computes its gradients itself: set config.own, or use p2p_node_step");
-    if (p2pi_own_loop_awaits_all(self)) /* all layers go to one vector, even if the run ends between them */
-        self->stepped = p2pi_machine_stepped(machine);
     if (layer == P2P_ALL_LAYERS)
         return take_whole(self, machine) ? P2P_OK : take_layers(self, 0, self->layer_count, machine);
     if (layer >= self->layer_count)
@@ -196,13 +175,4 @@ p2pi_own_loop_take(p2pi_own_loop *self, size_t layer, p2pi_machine *machine)
     if (!self->awaited[layer])
         return p2p_fail(P2P_EINVAL, "layer %zu is not awaited: report it once after each P2P_EVENT_GRADIENT", layer);
     return take_layers(self, layer, layer + 1, machine);
-}
-
-p2p_view
-p2pi_own_loop_reported(const p2pi_own_loop *self, size_t layer, const p2pi_machine *machine)
-{
-    if (layer >= self->layer_count || self->awaited[layer] || !p2pi_own_loop_is_partial(self) ||
-        !p2pi_machine_subtracts(machine))
-        return (p2p_view){ 0 };
-    return p2p_view_of(layer_of(destination(self), &self->layers[layer]));
 }

@@ -95,9 +95,8 @@ static void
 tell_gradient(p2p_node *self, p2p_event *event)
 {
     event->kind = P2P_EVENT_GRADIENT;
-    event->x = p2pi_own_loop_ask(&self->own, self->driver.machine);
+    event->x = p2pi_own_loop_ask(&self->own);
     event->draw = self->driver.draw;
-    event->divided = p2pi_machine_is_divided(self->driver.machine);
 }
 
 /* Events of the background thread and of p2p_node_layer come before new work. */
@@ -221,8 +220,6 @@ take_layer(p2p_node *self, size_t layer)
 {
     P2PI_TURN(self->turns);
 
-    if (!self->ended && p2pi_own_loop_awaits_all(&self->own))
-        p2pi_snapshot_reclaim(&self->snapshot); /* a stepped round writes the iterate now */
     return p2pi_own_loop_take(&self->own, layer, self->driver.machine);
 }
 
@@ -242,15 +239,6 @@ p2p_node_layer(p2p_node *self, size_t layer)
             work(self, 0, &due);
     }
     return P2P_OK;
-}
-
-p2p_view
-p2p_node_reported(p2p_node *self, size_t layer)
-{
-    if (check_call(self, NULL, __func__) != P2P_OK)
-        return (p2p_view){ 0 };
-    P2PI_TURN(self->turns);
-    return p2pi_own_loop_reported(&self->own, layer, self->driver.machine);
 }
 
 p2p_status

@@ -125,7 +125,7 @@ class Replica:
         """Install the hooks, if the node sends the model in parts."""
         part = self.node.swarm["part"]
         size = _AUTOMATIC_PART if part == "auto" else int(part)
-        if self.node._is_divided() and (buckets := make_buckets(self._vector.layers, size)):
+        if size > 0 and (buckets := make_buckets(self._vector.layers, size)):
             self.overlap = Overlap(optimizer, self.node, self._vector.layers, buckets)
 
     def before_step(self) -> None:

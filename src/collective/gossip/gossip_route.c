@@ -36,9 +36,6 @@ gossip_send(p2p_collective *c, p2p_view x, int change)
 {
     const p2p_status st = p2pi_encoding_send(c, P2PI_TO_ALL, x, change);
 
-    c->original = (c->flags & P2P_UNCHANGED) && c->used->plain && c->memory == P2P_FORGET && c->comm->filter == NULL
-                      ? x.data
-                      : NULL;
     if ((c->flags & P2P_SILENT) && c->references != NULL)
         c->used->vectors = 1;
     return st;
@@ -143,10 +140,9 @@ mix_once(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
 
         if (g->weight[j] == 0 && j < g->degree)
             continue;
-        comm->source[count] = j == g->degree && c->original == z.data ? z.data : reals_of(c, j);
+        comm->source[count] = reals_of(c, j);
         comm->weight[count++] = g->weight[j];
     }
-    c->original = NULL;
     return p2pi_gossip_mix(a, y, b, count, (const void *const *)comm->source, comm->weight, z);
 }
 
@@ -174,12 +170,8 @@ mix_dense(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
 {
     if (a != 0 && y.data == z.data)
         p2pi_transfer_check_late(c->used);
-    if (!mix_once(c, a, y, b, z)) {
-        if (a != 0 && p2p_vec_first_nonfinite(y) < y.dim)
-            return p2p_fail(P2P_EDIVERGED, "the vector that is added to the mean is not finite");
-        if (p2pi_transfer_check_late(c->used) > 0)
-            mix_once(c, a, y, b, z);
-    }
+    if (!mix_once(c, a, y, b, z) && p2pi_transfer_check_late(c->used) > 0)
+        mix_once(c, a, y, b, z);
     if (c->comm->channel != NULL && c->used->plain && !(c->flags & P2P_NUMBER))
         add_noise(c, b, z);
     return P2P_OK;

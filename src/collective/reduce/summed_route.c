@@ -51,7 +51,6 @@ open_layer(p2p_collective *c, const char *spec, size_t stream, const p2p_layer *
         return st;
     if (c->transfers == NULL)
         c->transfers = t;
-    c->comm->rereads |= p2pi_collective_rereads(t->compressor);
     if (p2pi_all_reduce_hops(t) > c->hops)
         c->hops = p2pi_all_reduce_hops(t);
     return P2P_OK;

@@ -61,9 +61,10 @@ p2pi_low_rank_plan(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
     dense = p2pi_reals_frame_bytes(&self->dense);
     self->whole = self->factors.count >= d;
     c->plan.bound = (factors > dense ? factors : dense) + P2PI_BITS_SPARE;
-    c->plan.constants.traits = P2P_STATEFUL;
+    c->plan.constants.traits = P2P_STATEFUL | (self->memory == P2PI_MEMORY_NONE ? P2P_ADAPTIVE : 0);
     take_memory(self, c, arena);
-    p2pi_keep_state(c, "e", self->v);
+    if (self->memory != P2PI_MEMORY_NONE)
+        p2pi_keep_state(c, "e", self->v);
     return self;
 }
 

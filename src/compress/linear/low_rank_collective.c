@@ -119,5 +119,4 @@ const p2pi_scheme p2pi_low_rank_scheme = {
     .emit = low_rank_emit,
     .absorb = low_rank_absorb,
     .finish = low_rank_finish,
-    .copies_x = 1,
 };

@@ -48,6 +48,6 @@ p2pi_accelerated_start(p2pi_chebyshev *self, p2p_context *m, double *mu, int64_t
         return st;
     if (*hops == P2P_AUTO_INT)
         *hops = (int64_t)fmin(250, self->root + 1e-6);
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     return P2P_OK;
 }

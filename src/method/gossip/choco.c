@@ -37,9 +37,7 @@ start(choco *self, p2p_context *m, unsigned flags)
     if ((st = p2p_auto_step(m, (1 - self->momentum) * limit / 2, limit)) != P2P_OK)
         return st; /* momentum multiplies the effect of a step by 1 / (1 - momentum) */
     m->decay = m->step * m->setting->convexity / 2;
-    m->by_parts = self->local == 1;
-    m->send_can_wait = m->discards_gradient = 1;
-    m->checks_gradient = m->steps_first = !self->delay;
+    m->separable = self->local == 1 ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
     p2p_repeat(m, (size_t)self->local);
     return p2pi_open_references(m, "e", 1, c.flags | flags, &self->e);
 }
@@ -56,7 +54,7 @@ squarm_start(void *instance, p2p_context *m)
     choco *self = instance;
     p2p_status st = start(self, m, P2P_SILENT);
 
-    m->by_parts = 0; /* a norm decides whether it sends */
+    m->separable = P2P_INSEPARABLE; /* a norm decides whether it sends */
     return st == P2P_OK ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : st;
 }
 
@@ -102,21 +100,25 @@ descend(const choco *self, p2p_context *m)
     }
 }
 
+/* SQuARM sends only if x is far from its reference. */
+static int
+is_triggered(const choco *self, const p2p_context *m)
+{
+    const double innovation = p2p_vec_distance(p2p_view_of(m->x), p2p_remembered(m, self->e));
+
+    return innovation * innovation > self->threshold * m->step * m->step;
+}
+
 static p2p_status
 choco_send(void *instance, p2p_context *m)
 {
     choco *self = instance;
-    double innovation;
 
-    if (self->v.data == NULL && mixes(self, m))
-        return self->delay || m->stepped ? p2p_send(m, self->e, p2p_view_of(m->x))
-                                         : p2p_send_step(m, self->e, p2p_view_of(m->g), p2p_nothing, m->x);
-    descend(self, m);
+    if (!overlaps(self, m))
+        descend(self, m);
     if (!mixes(self, m))
         return P2P_OK;
-    innovation = p2p_vec_distance(p2p_view_of(m->x), p2p_remembered(m, self->e));
-    return p2p_send(m, self->e,
-                    innovation * innovation > self->threshold * m->step * m->step ? p2p_view_of(m->x) : p2p_nothing);
+    return p2p_send(m, self->e, self->v.data == NULL || is_triggered(self, m) ? p2p_view_of(m->x) : p2p_nothing);
 }
 
 static p2p_status

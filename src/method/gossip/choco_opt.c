@@ -35,7 +35,7 @@ choco_opt_start(void *instance, p2p_context *m)
         return st;
     if (self->same_start)
         p2p_vec_copy(self->origin, p2p_view_of(m->x));
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     return p2pi_optimiser_start(&self->optimiser, m, &self->rule);
 }
 

@@ -181,8 +181,7 @@ cold_start(void *self, p2p_context *m)
     p2pi_tamed c;
     p2p_status st;
 
-    m->by_parts = m->checks_gradient = 1;
-    m->discards_gradient = m->steps_first = (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES) != 0;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if ((st = choose_gains(self, m, &c, 0)) != P2P_OK ||
         (st = p2p_auto_step(m, step_factor(self, m->setting, c.loss), 2)) != P2P_OK)
         return st;
@@ -196,7 +195,7 @@ cold_vi_start(void *instance, p2p_context *m)
     p2pi_tamed c;
     p2p_status st;
 
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if ((st = choose_gains(self, m, &c, 1)) != P2P_OK ||
         (st = start_game(self, m, game_step_factor(m->setting, c.loss))) != P2P_OK)
         return st;
@@ -252,33 +251,25 @@ optimistic_operator(cold *self, p2p_context *m)
     return p2p_view_of(self->ahead);
 }
 
-/* y replaces the gradient, so that x is an iterate at all times. A program with its own model does not need that. */
-static p2p_vec
-y_of(const p2p_context *m)
-{
-    return m->discards_gradient ? m->x : m->g;
-}
-
+/* y takes the place of the gradient. */
 static p2p_status
 cold_send(void *instance, p2p_context *m)
 {
     cold *self = instance;
     const p2p_view g = self->last.data != NULL ? optimistic_operator(self, m) : p2p_view_of(m->g);
+    const p2p_vec y = m->g;
 
-    if (m->stepped) /* y is not kept, so `receive` computes it again */
-        return p2p_send_step(m, self->e, p2p_duals_sum(m, self->d), p2p_nothing, m->g);
-    return p2p_send_step(m, self->e, g, p2p_duals_sum(m, self->d), y_of(m));
+    p2p_vec_combine3(y, 1, p2p_view_of(m->x), -m->step, g, -m->step, p2p_duals_sum(m, self->d));
+    return p2p_send(m, self->e, p2p_view_of(y));
 }
 
 static p2p_status
 cold_receive(void *instance, p2p_context *m)
 {
     cold *self = instance;
-    p2p_status st;
+    const p2p_view y = p2p_view_of(m->g);
+    p2p_status st = p2p_laplacian_into(m, self->e, self->dual / m->step, self->d, y, -self->gossip, m->x);
 
-    if (m->stepped)
-        p2p_vec_axpy(m->x, -m->step, p2p_duals_sum(m, self->d));
-    st = p2p_laplacian_into(m, self->e, self->dual / m->step, self->d, p2p_view_of(y_of(m)), -self->gossip, m->x);
     if (st == P2P_OK && (st = p2p_prox(m, m->step, m->x)) == P2P_OK)
         p2pi_restart_end_round(&self->restart, m);
     return st;

@@ -29,7 +29,7 @@ start(void *instance, p2p_context *m)
     p2pi_tamed c;
     p2p_status st;
 
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if (self->alpha_x == 0) /* beer has no such options */
         self->alpha_x = self->alpha_y = 1;
     if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = p2p_auto_step(m, 0.1, 2)) != P2P_OK ||

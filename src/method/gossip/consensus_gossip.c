@@ -56,7 +56,7 @@ choco_start(void *instance, p2p_context *m)
     p2pi_tamed c = { .flags = 0 };
     p2p_status st = p2p_is_auto(self->gossip) ? choose_gossip(self, m, &c) : P2P_OK;
 
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     return st == P2P_OK ? make_state(self, m, c.flags) : st;
 }
 

@@ -22,7 +22,7 @@ deepsqueeze_start(void *instance, p2p_context *m)
     p2pi_tamed c;
     p2p_status st;
 
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = p2p_auto_step(m, 0.1, 2)) != P2P_OK)
         return st;
     if (c.flags & P2P_SCALED) /* a random entry arrives late, and 1 / delta times too large */

@@ -60,10 +60,9 @@ start(dgd *self, p2p_context *m, unsigned flags)
     choose_order(self, m);
     limit = is_cta(self) ? 2 - m->setting->beta : 2;
     st = p2pi_mixing_step(m, limit / 2, limit, (double)self->local);
-    m->by_parts = self->local == 1;
-    m->send_can_wait = m->checks_gradient = 1;
+    m->separable = self->local == 1 ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
     p2p_repeat(m, (size_t)self->local);
-    return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, flags | P2P_UNCHANGED) : st;
+    return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, flags) : st;
 }
 
 static p2p_status

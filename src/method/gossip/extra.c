@@ -23,7 +23,7 @@ extra_start(void *instance, p2p_context *m)
     extra *self = instance;
     p2p_status st = p2p_auto_step(m, 0.5, 2 - m->setting->beta); /* the limit is lambda_min(I + W) */
 
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if (st != P2P_OK || (st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK)
         return st;
     return p2p_duals_new(m, "p", &self->p);

@@ -47,7 +47,7 @@ start(gt *self, p2p_context *m, double share, double limit)
             "method \"%s\": with aggregator \"%s\", no step size is safe unless the graph is complete; use "
             "robust-gossip or cgt, or give a step",
             m->setting->method, m->setting->aggregator);
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if ((st = p2p_auto_step(m, step_factor(m->setting, share), limit)) != P2P_OK ||
         (st = p2pi_open_plain(m, &self->mix_x, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
         (st = p2pi_open_plain(m, &self->mix_t, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||

@@ -64,7 +64,7 @@ lead_start(void *instance, p2p_context *m)
     lead *self = instance;
     p2p_status st;
 
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if ((st = choose(self, m)) != P2P_OK || (st = p2p_open(m, &self->first, &config)) != P2P_OK)
         return st;
     config.of = self->first;

@@ -43,7 +43,7 @@ nids_start(void *instance, p2p_context *m)
             P2P_ENOTSUP,
             "lazy=%g diverges if aggregator \"%s\" discards the own iterate: expected lazy below 2/3, as in nids",
             self->lazy, m->setting->aggregator);
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if ((st = p2p_auto_step(m, 1, 2)) != P2P_OK ||
         (st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
         (st = p2p_number(m, "begun", P2P_OWN, &self->begun)) != P2P_OK ||

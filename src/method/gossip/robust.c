@@ -26,7 +26,7 @@ start(robust *self, p2p_context *m)
 {
     p2p_status st = p2pi_mixing_step(m, 1, 2, 1);
 
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     return st == P2P_OK && self->momentum > 0 ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : st;
 }
 

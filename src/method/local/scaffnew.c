@@ -26,7 +26,7 @@ scaffnew_start(void *instance, p2p_context *m)
     scaffnew *self = instance;
     p2p_status st;
 
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     p2pi_if_auto(&self->p, p2pi_averaging_probability(m->setting));
     if ((st = p2p_auto_step(m, 1, 2)) != P2P_OK ||
         (st = p2pi_open_plain(m, &self->mean, P2P_ALL_REDUCE, 0)) != P2P_OK ||

@@ -54,7 +54,6 @@ start_levels(void *instance, p2p_context *m)
     const p2p_status st = p2pi_levels_start(&self->levels, m, &self->options, p2pi_up_spec(&self->base, m));
 
     self->base.gradients = self->levels.tau;
-    m->discards_gradient = self->levels.tau == 1;
     return st;
 }
 
@@ -62,7 +61,7 @@ static const p2pi_source source = { .start = start_levels,
                                     .point = inner_point,
                                     .compute = inner_step,
                                     .step = outer_step,
-                                    .by_parts = 1,
+                                    .separable = 1,
                                     .chooses_step = 1,
                                     .releases_g = 1 };
 

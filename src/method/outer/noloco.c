@@ -23,10 +23,11 @@ static p2p_status
 noloco_start(void *instance, p2p_context *m)
 {
     noloco *self = instance;
-    const p2p_status st = p2pi_levels_start(&self->levels, m, &self->options, NULL);
+    p2p_status st;
 
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    st = p2pi_levels_start(&self->levels, m, &self->options, NULL);
     p2pi_if_auto(&self->gossip, self->options.outer_step);
-    m->by_parts = 1;
     return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, 0) : st;
 }
 

@@ -131,18 +131,6 @@ open_pieces(streaming *self, p2p_context *m)
     return st;
 }
 
-/* With a single step of sgd, y can replace the gradient. A program that updates its model also takes its point in g. */
-static p2p_status
-start_local_model(streaming *self, p2p_context *m)
-{
-    if (self->levels.y.data != NULL)
-        return P2P_OK;
-    if (!(p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
-        return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y);
-    self->levels.y = m->g;
-    return P2P_OK;
-}
-
 /* Without overlap, the fragment travels in one more pass, which has no inner step. */
 static p2p_status
 streaming_start(void *instance, p2p_context *m)
@@ -151,7 +139,8 @@ streaming_start(void *instance, p2p_context *m)
     p2p_status st;
 
     if ((st = p2pi_levels_start(&self->levels, m, &self->options, NULL)) != P2P_OK ||
-        (st = choose_pieces(self, m->setting)) != P2P_OK || (st = start_local_model(self, m)) != P2P_OK ||
+        (st = choose_pieces(self, m->setting)) != P2P_OK ||
+        (self->levels.y.data == NULL && (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y)) != P2P_OK) ||
         (st = p2p_vector(m, "drift", P2P_OWN, 0, &self->drift)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, m->x.dim / (size_t)self->fragments + 1, &self->v)) != P2P_OK)
         return st;
@@ -228,16 +217,9 @@ outer_step(streaming *self, p2p_context *m)
 static void
 inner_step(streaming *self, p2p_context *m)
 {
-    const p2p_view x = p2p_view_of(m->x), drift = p2p_view_of(self->drift);
-    const p2p_vec y = self->levels.y;
-
-    if (m->pass < self->levels.tau && y.data == m->g.data) {
-        p2p_vec_combine3(y, 1, x, -1, drift, -m->step, p2p_view_of(m->g));
-        return;
-    }
-    p2p_vec_sub(y, x, drift);
+    p2p_vec_sub(self->levels.y, p2p_view_of(m->x), p2p_view_of(self->drift));
     if (m->pass < self->levels.tau)
-        p2pi_optimiser_step(&self->levels.inner, y, m->g, m->step);
+        p2pi_optimiser_step(&self->levels.inner, self->levels.y, m->g, m->step);
 }
 
 static p2p_status

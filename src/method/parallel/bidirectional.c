@@ -125,7 +125,7 @@ update_receive(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-static const p2pi_link update = { update_start, update_send, update_receive, .by_parts = 1 };
+static const p2pi_link update = { update_start, update_send, update_receive, .separable = 1 };
 
 /* ---- rows */
 

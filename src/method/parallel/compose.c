@@ -98,14 +98,22 @@ make_direction(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
         return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->out);
     self->opening.flags |= p2pi_is_summed(self, m) ? P2P_SUM_ONLY : 0;
     self->out = m->g;
-    m->discards_gradient = row->source == NULL;
     return P2P_OK;
+}
+
+/* The optimisers may restrict this later. */
+static int
+is_separable(const p2pi_compose *self)
+{
+    const p2pi_row *row = &self->row;
+
+    return row->source->separable && row->up->separable && row->down->separable && self->part == 0 && !self->rescale;
 }
 
 p2p_status
 p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
 {
-    static const p2pi_source gradient = { .by_parts = 1, .releases_g = 1 };
+    static const p2pi_source gradient = { .separable = 1, .releases_g = 1 };
     const p2pi_source *source = row->source != NULL ? row->source : &gradient;
     p2p_status st;
 
@@ -113,16 +121,15 @@ p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
     self->row.source = source;
     self->gradients = self->exchanges = 1;
     self->down_share = 1;
-    if ((st = read_options(self, m)) != P2P_OK || (st = make_direction(self, m, row)) != P2P_OK ||
-        (st = run(source->start, self, m)) != P2P_OK || (st = run(self->row.up->start, self, m)) != P2P_OK ||
-        (st = run(self->row.down->start, self, m)) != P2P_OK)
+    if ((st = read_options(self, m)) != P2P_OK)
+        return st;
+    m->separable = is_separable(self) ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
+    if ((st = make_direction(self, m, row)) != P2P_OK || (st = run(source->start, self, m)) != P2P_OK ||
+        (st = run(self->row.up->start, self, m)) != P2P_OK || (st = run(self->row.down->start, self, m)) != P2P_OK)
         return st;
     if (self->delay && (st = p2p_vector(m, "late", P2P_OWN, 0, &self->late)) != P2P_OK)
         return st;
     p2p_repeat(m, self->gradients - 1 + self->exchanges);
-    m->send_can_wait = 1;
-    m->by_parts =
-        source->by_parts && self->row.up->by_parts && self->row.down->by_parts && self->part == 0 && !self->rescale;
     return source->step != NULL ? P2P_OK : p2pi_optimiser_start(&self->optimiser, m, &self->optimiser_options);
 }
 

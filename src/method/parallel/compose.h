@@ -26,7 +26,7 @@ typedef struct {
     p2p_view (*point)(void *instance, p2p_context *m); /* point of the gradient; NULL: p2pi_model */
     p2pi_part_fn *compute;                             /* in the last pass it leaves the vector of the node in m->g */
     p2pi_part_fn *step;                                /* updates x from `out`, instead of the optimiser */
-    int by_parts;                                      /* the source allows m->by_parts */
+    int separable;                                     /* the source works entry by entry */
     int chooses_step;                                  /* start sets the automatic step size, instead of the row */
     int releases_g;                                    /* only compute uses m->g, so `out` may share its memory */
 } p2pi_source;
@@ -36,7 +36,7 @@ typedef struct {
     p2pi_part_fn *start, *send, *receive;
     p2pi_part_fn *updated; /* uplink: runs after the references have changed, before the downlink sends */
     p2pi_part_fn *finish;  /* uplink: runs first in p2pi_descend, and may change `out` */
-    int by_parts;          /* the link allows m->by_parts */
+    int separable;         /* the link works entry by entry */
 } p2pi_link;
 
 typedef struct {

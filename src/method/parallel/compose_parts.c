@@ -64,13 +64,14 @@ p2pi_need_unbiased(p2p_context *m, const char *key, p2p_text *spec, double *omeg
 static double
 variance_of(p2p_context *m, const char *spec, int by_layers, const p2p_compressor_constants **c)
 {
+    enum { LONG_VECTOR = 1 << 22 };
     const p2p_compressor_constants *measured;
     char layered[sizeof(p2p_text) + 8];
     double error = 0;
 
     if (p2p_constants(m, spec, 0, c, NULL) != P2P_OK || ((*c)->traits & (P2P_RANDOM | P2P_STATEFUL)) != P2P_RANDOM)
         return 0;
-    if (by_layers && m->setting->dim >= P2P_LONG_VECTOR && strncmp(spec, "layers", 6) != 0 &&
+    if (by_layers && m->setting->dim >= LONG_VECTOR && strncmp(spec, "layers", 6) != 0 &&
         snprintf(layered, sizeof layered, "layers(%s)", spec) < (int)sizeof layered)
         spec = layered;
     return p2p_constants(m, spec, 0, &measured, &error) == P2P_OK ? error : 0;
@@ -83,16 +84,6 @@ may_amplify(const p2p_compressor_constants *c)
     return c->variance >= 1 || (isnan(c->variance) && !(c->traits & P2P_CONTRACTIVE));
 }
 
-/* A low-rank compressor without a memory still keeps its factors. */
-static int
-keeps_error(p2p_context *m, const char *spec)
-{
-    const p2p_compressor_constants *c;
-
-    return p2p_constants(m, spec, 0, &c, NULL) == P2P_OK && strstr(spec, "memory=none") == NULL &&
-           (c->traits & (P2P_STATEFUL | P2P_ADAPTIVE)) == P2P_STATEFUL;
-}
-
 /* The stored error grows from a variance of 1 on. The limit has a margin. */
 p2p_status
 p2pi_check_feedback(p2p_context *m, const char *spec, int by_layers)
@@ -101,11 +92,6 @@ p2pi_check_feedback(p2p_context *m, const char *spec, int by_layers)
     const double error = variance_of(m, spec, by_layers, &c);
     const int grows = error >= 0.8 && ((c->traits & P2P_UNBIASED) || (error >= 1 && may_amplify(c)));
 
-    if (keeps_error(m, spec))
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\": its error feedback diverges with compressor \"%s\", which corrects its error "
-                        "too; use one without a memory, such as topk",
-                        m->setting->method, spec);
     if (!grows)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,

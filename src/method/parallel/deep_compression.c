@@ -102,7 +102,7 @@ receive(void *instance, p2p_context *m)
     return p2pi_receive_up(self, m);
 }
 
-static const p2pi_link uplink = { start, send, receive, .by_parts = 1 };
+static const p2pi_link uplink = { start, send, receive, .separable = 1 };
 
 static const p2p_option options[] = {
     P2PI_LR("auto"),

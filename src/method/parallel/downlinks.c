@@ -67,7 +67,7 @@ p2pi_receive_model(void *instance, p2p_context *m)
     return m->root ? P2P_OK : p2p_receive(m, self->down, m->x);
 }
 
-const p2pi_link p2pi_down_model = { model_start, p2pi_send_model, p2pi_receive_model, .by_parts = 1 };
+const p2pi_link p2pi_down_model = { model_start, p2pi_send_model, p2pi_receive_model, .separable = 1 };
 
 /* ---- direction; after an all-reduce, or on a complete graph, every node has it already */
 
@@ -119,7 +119,7 @@ direction_receive(void *instance, p2p_context *m)
     return p2pi_descend(self, m);
 }
 
-const p2pi_link p2pi_down_direction = { direction_start, direction_send, direction_receive, .by_parts = 1 };
+const p2pi_link p2pi_down_direction = { direction_start, direction_send, direction_receive, .separable = 1 };
 
 /* ---- estimate and ef21 */
 
@@ -147,8 +147,8 @@ ef21_send(void *instance, p2p_context *m)
     return p2pi_send_down(self, m);
 }
 
-const p2pi_link p2pi_down_estimate = { estimate_start, p2pi_send_down, p2pi_receive_down, .by_parts = 1 };
-const p2pi_link p2pi_down_ef21 = { ef21_start, ef21_send, p2pi_receive_down, .by_parts = 1 };
+const p2pi_link p2pi_down_estimate = { estimate_start, p2pi_send_down, p2pi_receive_down, .separable = 1 };
+const p2pi_link p2pi_down_ef21 = { ef21_start, ef21_send, p2pi_receive_down, .separable = 1 };
 
 /* ---- mcm; the iterate of a worker is w */
 
@@ -178,8 +178,8 @@ mcm_receive(void *instance, p2p_context *m)
     return st;
 }
 
-const p2pi_link p2pi_down_mcm = { mcm_start, p2pi_send_model, mcm_receive, .by_parts = 1 };
-const p2pi_link p2pi_down_mcm_each = { mcm_start, p2pi_send_model, mcm_receive, .by_parts = 1 };
+const p2pi_link p2pi_down_mcm = { mcm_start, p2pi_send_model, mcm_receive, .separable = 1 };
+const p2pi_link p2pi_down_mcm_each = { mcm_start, p2pi_send_model, mcm_receive, .separable = 1 };
 
 /* ---- replica; y - x is the compression error */
 
@@ -217,4 +217,4 @@ replica_receive(void *instance, p2p_context *m)
     return st;
 }
 
-const p2pi_link p2pi_down_replica = { replica_start, replica_send, replica_receive, .by_parts = 1 };
+const p2pi_link p2pi_down_replica = { replica_start, replica_send, replica_receive, .separable = 1 };

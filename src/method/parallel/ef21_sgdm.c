@@ -44,7 +44,7 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
     return fmin(((ef21_sgdm *)instance)->eta, p2pi_delta(c) / 4);
 }
 
-static const p2pi_source average = { .start = average_start, .compute = average_compute, .by_parts = 1 };
+static const p2pi_source average = { .start = average_start, .compute = average_compute, .separable = 1 };
 
 static const p2p_option options[] = {
     P2PI_STEP,

@@ -29,7 +29,7 @@ momentum_compute(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-const p2pi_source p2pi_source_momentum = { .start = momentum_start, .compute = momentum_compute, .by_parts = 1 };
+const p2pi_source p2pi_source_momentum = { .start = momentum_start, .compute = momentum_compute, .separable = 1 };
 
 /* ---- global and local momentum */
 
@@ -95,9 +95,9 @@ subtract(void *instance, p2p_context *m)
 }
 
 const p2pi_source p2pi_source_global_momentum = { global_start,   NULL,     detached_point,
-                                                  global_compute, subtract, .by_parts = 1 };
+                                                  global_compute, subtract, .separable = 1 };
 const p2pi_source p2pi_source_local_momentum = { momentum_start, NULL,     detached_point,
-                                                 local_compute,  subtract, .by_parts = 1 };
+                                                 local_compute,  subtract, .separable = 1 };
 
 /* ---- def-a: w is the common model, and x = w - e. The mean of all x has no compression error. */
 
@@ -120,7 +120,7 @@ corrected_step(void *instance, p2p_context *m)
 }
 
 static const p2pi_source corrected = { corrected_start, NULL,           detached_point,
-                                       local_compute,   corrected_step, .by_parts = 1 };
+                                       local_compute,   corrected_step, .separable = 1 };
 
 /* ---- rows */
 

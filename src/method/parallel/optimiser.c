@@ -152,8 +152,7 @@ start_muon(p2pi_optimiser *self, p2p_context *m)
     for (size_t l = 0; l < self->layers; l++)
         if (p2pi_orthogonalise_work(&self->layer[l]) > most)
             most = p2pi_orthogonalise_work(&self->layer[l]);
-    m->whole_layers = 1;
-    return p2p_vector(m, NULL, P2P_SHARED_SCRATCH, most, &self->work);
+    return p2p_vector(m, NULL, P2P_SCRATCH, most, &self->work);
 }
 
 static p2p_status
@@ -166,7 +165,8 @@ start(p2pi_optimiser *self, p2p_context *m, p2pi_optimiser_param *p, p2p_keeping
         p2pi_if_auto(&p->eps, p->kind >= LAMB ? 1e-6 : 1e-8);
     p2pi_if_auto(&p->wd, p->kind == ADAMW || p->kind >= LAMB ? 0.01 : 0);
     self->p = *p;
-    m->whole_layers |= p->kind >= LAMB;
+    if (p->kind >= LAMB && m->separable == P2P_SEPARABLE_BY_ENTRIES)
+        m->separable = P2P_SEPARABLE_BY_LAYERS;
     p2p_problem_layers(m->problem, &self->layers, &self->layer);
     if (p->kind != SGD)
         st = p2p_vector(m, own ? "own-m" : "m", keeping, 0, &self->m);

@@ -5,6 +5,8 @@
 #include "base/text.h"
 #include "compress/layered_spec.h"
 #include "data/dataset.h"
+#include "engine/chunks.h"
+#include "engine/engine_config.h"
 #include "problem/problems.h"
 #include "swarm/catalogue.h"
 #include "swarm/granularity.h"
@@ -108,7 +110,7 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 
 /*
  * The spec of a built-in problem determines its layers. Those of a program must be compared, and so must
- * P2P_PROBLEM_UPDATES, which changes the windows.
+ * P2P_PROBLEM_UPDATES, which changes automatic parameters.
  */
 static p2p_status
 add_layers(p2pi_hello *hello, const p2p_problem *problem)
@@ -122,6 +124,16 @@ add_layers(p2pi_hello *hello, const p2p_problem *problem)
         hash = ((hash ^ problem->layers[i].rows) * prime ^ problem->layers[i].cols) * prime;
     return p2pi_hello_add(hello, "model", "%zu layers%s, hash of their shapes %016llx", problem->layer_count,
                           p2p_problem_flags(problem) & P2P_PROBLEM_UPDATES ? " updated in place" : "", hash);
+}
+
+/* The budget of the windows decides the hops of a vector with chunks. Without a problem, the length is not yet known. */
+static p2p_status
+add_window(p2pi_hello *hello, const p2p_problem *problem)
+{
+    if (problem != NULL && p2pi_chunk_entries((p2p_view){ NULL, p2p_problem_dim(problem), p2p_problem_type(problem) },
+                                              P2PI_CHUNK_BYTES) == 0)
+        return P2P_OK;
+    return p2pi_hello_add(hello, "window", "%d", P2PI_WINDOW_BYTES);
 }
 
 /* Settings that may differ when a run resumes. */
@@ -170,7 +182,7 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
     if ((st = add_fixed(&out->hello, node, problem)) != P2P_OK)
         return st;
     out->kinship = p2pi_hello_fingerprint(&out->hello);
-    if ((st = add_layers(&out->hello, problem)) != P2P_OK ||
+    if ((st = add_layers(&out->hello, problem)) != P2P_OK || (st = add_window(&out->hello, problem)) != P2P_OK ||
         (st = add_changeable(&out->hello, node->values, data)) != P2P_OK)
         return st;
     out->fingerprint = p2pi_hello_fingerprint(&out->hello);

@@ -397,21 +397,3 @@ p2pi_machine_gradient(p2pi_machine *self, size_t layer)
     if (self->node.phase == P2PI_RUNNING)
         p2pi_engine_gradient(self->engine, layer);
 }
-
-int
-p2pi_machine_subtracts(const p2pi_machine *self)
-{
-    return self->engine != NULL && p2pi_engine_traits_of(self->engine)->subtracts;
-}
-
-int
-p2pi_machine_is_divided(const p2pi_machine *self)
-{
-    return self->engine != NULL && p2pi_engine_traits_of(self->engine)->divided;
-}
-
-p2p_vec
-p2pi_machine_stepped(const p2pi_machine *self)
-{
-    return self->node.phase == P2PI_RUNNING ? p2pi_engine_stepped(self->engine) : (p2p_vec){ 0 };
-}

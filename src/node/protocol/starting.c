@@ -190,6 +190,7 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
         .storage = (p2pi_storage)v->state,
         .part = v->part > 0 ? (size_t)v->part : 0,
         .chunk = v->part == P2P_AUTO_INT ? P2PI_CHUNK_BYTES : 0,
+        .window = P2PI_WINDOW_BYTES,
         .threads = self->given.threads,
     };
     return st == P2P_OK ? p2pi_catalogue_method(out->method, &out->table) : st;

@@ -20,7 +20,6 @@ START_TEST(nodes_refuse_null)
     ck_null(p2p_node_step(NULL, &p->event));
     ck_null(p2p_node_next(NULL, 1, NULL));
     ck_null(p2p_node_layer(NULL, 0));
-    ck_assert_ptr_null(p2p_node_reported(NULL, 0).data);
     ck_null(p2p_node_read(NULL, p->own.x, NULL));
     ck_assert(p2p_node_fd(NULL) == -1 && p2p_node_solution(NULL).data == NULL &&
               p2p_node_end(NULL) == P2P_END_FAILED);

@@ -234,39 +234,17 @@ END_TEST
 
 static double at_once[NODES][DIM];
 
-/* The node sends each layer at once, because it has no background thread. Returns the number of layers that it keeps. */
-static size_t
-report_predictions(program *self)
-{
-    double predicted[DIM];
-    size_t kept = 0;
-
-    memcpy(predicted, self->x, sizeof predicted);
-    for (size_t i = LAYERS - 1; i > 0; i--) {
-        ck_assert_ptr_null(p2p_node_reported(self->node, i).data);
-        ck_ok(p2p_node_layer(self->node, i));
-        memset(self->x + i * WIDTH, 0xff, WIDTH * sizeof *self->x);
-    }
-    for (size_t i = 1; i < LAYERS; i++) {
-        const p2p_view reported = p2p_node_reported(self->node, i);
-
-        kept += reported.dim == WIDTH;
-        ck_assert(reported.data == NULL || memcmp(reported.data, predicted + i * WIDTH, WIDTH * sizeof(double)) == 0);
-    }
-    return kept;
-}
-
-static size_t expected_layers;
-
+/* The node sends each layer at once, because it has no background thread. The program may then overwrite the layer. */
 static void
 descend_by_layers(program *self)
 {
     descend(self);
-    ck_assert_uint_eq(report_predictions(self), expected_layers);
-    if (self->event.round % 2 == 0)
-        return;
-    ck_ok(p2p_node_layer(self->node, 0));
-    ck_assert_ptr_null(p2p_node_reported(self->node, 1).data);
+    for (size_t i = LAYERS - 1; i > 0; i--) {
+        ck_ok(p2p_node_layer(self->node, i));
+        memset(self->x + i * WIDTH, 0xff, WIDTH * sizeof *self->x);
+    }
+    if (self->event.round % 2 == 1)
+        ck_ok(p2p_node_layer(self->node, 0));
 }
 
 static p2p_status
@@ -277,28 +255,26 @@ open_in_place(program *self)
     return open_own(self);
 }
 
-START_TEST(reported_layers_can_be_read_back_and_give_the_same_result)
+START_TEST(single_layers_give_the_same_result)
 {
     static const struct {
         const char *method, *topology, *compressor;
-        size_t kept;
     } rows[] = {
-        { "sgd:step=1", "complete", "topk:k=50%", 2 },
-        { "sgd:step=1,clip-value=0.1", "star", "sign", 2 },
-        { "sgd:step=0.5,delay=1", "complete", "identity", 2 },
-        { "powersgd:step=1", "complete", "auto", 2 },
-        { "qallreduce:step=1", "complete", "auto", 2 },
-        { "choco:step=1", "path", "topk:k=50%", 2 },
-        { "choco:step=0.5,delay=1", "path", "sign", 2 },
-        { "choco:step=1,local=2", "path", "sign", 2 },
-        { "squarm:step=0.1", "path", "sign", 2 },
-        { "cold:step=1", "path", "qinf:bits=4", 2 },
-        { "sparseloco:step=1,up=topk:k=50%", "complete", "auto", 2 },
-        { "diloco:step=1,tau=2", "complete", "identity", 0 },
-        { "lead:step=1", "path", "qinf:bits=4", 0 },
+        { "sgd:step=1", "complete", "topk:k=50%" },
+        { "sgd:step=1,clip-value=0.1", "star", "sign" },
+        { "sgd:step=0.5,delay=1", "complete", "identity" },
+        { "powersgd:step=1", "complete", "auto" },
+        { "qallreduce:step=1", "complete", "auto" },
+        { "choco:step=1", "path", "topk:k=50%" },
+        { "choco:step=0.5,delay=1", "path", "sign" },
+        { "choco:step=1,local=2", "path", "sign" },
+        { "squarm:step=0.1", "path", "sign" },
+        { "cold:step=1", "path", "qinf:bits=4" },
+        { "sparseloco:step=1,up=topk:k=50%", "complete", "auto" },
+        { "diloco:step=1,tau=2", "complete", "identity" },
+        { "lead:step=1", "path", "qinf:bits=4" },
     };
 
-    expected_layers = rows[_i].kept;
     for (int by_layers = 0; by_layers < 2; by_layers++, close_programs()) {
         DESCRIBE("method", rows[_i].method, "topology", rows[_i].topology, "compressor", rows[_i].compressor,
                  "rounds", "6", "part", "64");
@@ -468,7 +444,7 @@ own_loop_suite(void)
     tcase_add_loop_test(tc, a_pause_beyond_the_timeout_loses_no_neighbour, 0, 2);
     tcase_add_loop_test(tc, pairwise_uses_each_gradient_once, 0, 2);
     tcase_add_test(tc, an_optimiser_of_the_program_updates_x_in_place);
-    tcase_add_loop_test(tc, reported_layers_can_be_read_back_and_give_the_same_result, 0, 13);
+    tcase_add_loop_test(tc, single_layers_give_the_same_result, 0, 13);
     tcase_add_test(tc, updates_in_place_and_gradients_do_not_mix);
     tcase_add_test(tc, own_loops_share_the_first_model_an_option_and_a_mean);
     tcase_add_loop_test(tc, a_blocking_mean_includes_the_nodes_that_ask, 0, 2);

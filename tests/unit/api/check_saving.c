@@ -119,7 +119,7 @@ static const struct {
     { "sgd:delay=1", "sign", "complete", 0 },
     { "sgd:delay=1", "ef14(sign)", "complete", 0 },
     { "sgd:delay=1", "qinf:bits=4", "complete", NODES },
-    { "choco:delay=1,gossip=0.1", "powersgd:rank=1", "ring", 0 },
+    { "choco:delay=1,gossip=0.1", "powersgd:rank=1,memory=none", "ring", 0 },
     { "choco:delay=1", "sign", "ring", NODES },
     { "streaming-diloco:tau=1,fragments=1", "sign", "complete", NODES },
     { "sgd:delay=1", "topk:k=50%", "complete", 0 },

@@ -139,7 +139,7 @@ START_TEST(a_node_that_joins_gets_the_model_of_one_round)
 }
 END_TEST
 
-/* ---- with step size 1, the layers of the program replace those of the iterate */
+/* ---- updates in place have the effect of gradients */
 
 enum { STEADY, OTHER_STEP, FAILURE, HISTORIES };
 
@@ -216,7 +216,7 @@ pause_in_round_5(const program *self)
 }
 
 /* The end of the run comes between two reports. */
-START_TEST(reported_layers_outlast_the_run)
+START_TEST(an_end_between_two_layers_leaves_x_alone)
 {
     double x[DIM];
 
@@ -229,8 +229,6 @@ START_TEST(reported_layers_outlast_the_run)
     wait_seconds(1);
     ck_ok(p2p_node_disconnect(programs->node, 0));
     ck_ok(p2p_node_layer(programs->node, 1));
-    for (size_t i = 1; i < LAYERS; i++)
-        ck_assert_mem_eq(p2p_node_reported(programs->node, i).data, x + i * WIDTH, WIDTH * sizeof *x);
     ck_ok(p2p_node_step(programs->node, &programs->event));
     ck_assert_int_eq(programs->event.end, P2P_END_LEFT);
     ck_assert_mem_eq(programs->x, x, sizeof x);
@@ -246,7 +244,7 @@ updates_suite(void)
     tcase_add_checked_fixture(tc, resume, close_all);
     tcase_add_loop_test(tc, a_node_that_joins_gets_the_model_of_one_round, 0, 8);
     tcase_add_loop_test(tc, updates_give_the_result_of_gradients, 0, 5 * HISTORIES);
-    tcase_add_test(tc, reported_layers_outlast_the_run);
+    tcase_add_test(tc, an_end_between_two_layers_leaves_x_alone);
     suite_add_tcase(suite, tc);
     return suite;
 }

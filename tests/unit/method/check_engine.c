@@ -489,7 +489,7 @@ at_g(void *self, p2p_context *m)
     return p2p_view_of(m->g);
 }
 
-START_TEST(only_updates_allow_a_point_in_g)
+START_TEST(a_point_in_g_is_refused)
 {
     static const p2p_stage stage = { at_g, plain_send, NULL, plain_receive };
     p2p_method method = plain;
@@ -500,7 +500,7 @@ START_TEST(only_updates_allow_a_point_in_g)
     trial_close(&t);
     trial_open(&t, "complete", 4, "consensus:dim=6", P2P_F64, 1);
     ck_ok(trial_start(&t, "point-in-g", "identity"));
-    ck_fails(lockstep_round(&t.swarm, 0), P2P_EINVAL, "may be g only with P2P_PROBLEM_UPDATES");
+    ck_fails(lockstep_round(&t.swarm, 0), P2P_EINVAL, "must not be g");
 }
 END_TEST
 
@@ -527,7 +527,7 @@ engine_suite(void)
     tcase_add_test(tc, minibatches_are_numbered_through);
     tcase_add_loop_test(tc, an_engine_is_small, 0, 2);
     tcase_add_test(tc, users_register_methods);
-    tcase_add_test(tc, only_updates_allow_a_point_in_g);
+    tcase_add_test(tc, a_point_in_g_is_refused);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -337,7 +337,8 @@ START_TEST(error_feedback_refuses_a_second_one)
     static trial star;
 
     trial_open(&star, "star", 3, "quadratic:dim=20", P2P_F64, 1);
-    ck_fails(trial_start(&star, "sgd:ef=yes", specs[_i]), P2P_ENOTSUP, "corrects its error too");
+    ck_fails(trial_start(&star, "sgd:ef=yes", specs[_i]), P2P_ENOTSUP, "would both correct the compression error");
+    ck_fails(trial_start(&star, "choco:gossip=0.1", specs[_i]), P2P_ENOTSUP, "would both correct");
     ck_ok(trial_start(&star, "sgd:ef=yes", "powersgd:rank=1,memory=none"));
     ck_ok(trial_start(&star, "sgd:ef=yes", "sidco"));
     trial_close(&star);

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 
 Suite *parts_suite(void);
 
@@ -97,6 +98,7 @@ static p2p_status
 start_in_chunks(lockstep *swarm, p2pi_engine_config config, size_t threads)
 {
     config.chunk = CHUNK * sizeof(double);
+    config.window = 3 * DIM * sizeof(double);
     return start(swarm, config, 0, threads);
 }
 
@@ -161,7 +163,7 @@ START_TEST(parts_draw_different_random_numbers)
 }
 END_TEST
 
-/* The point is in g, or is joined from parts. The problem must get it in other memory than the gradient. */
+/* The point may be joined from parts. The problem must get it in other memory than the gradient. */
 START_TEST(updates_change_no_result_of_local_steps)
 {
     static const char *const methods[] = { "streaming-diloco:tau=1,step=0.3",
@@ -213,7 +215,7 @@ start_scaled(void *self, p2p_context *m)
     p2p_collective *c;
 
     (void)self;
-    m->by_parts = 1;
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
     return p2p_open(m, &c, &(p2p_collective_config){ .flags = P2P_SCALED });
 }
 
@@ -353,7 +355,6 @@ START_TEST(a_failure_within_a_hop_keeps_the_optimum)
 }
 END_TEST
 
-/* Each method checks its gradient in another place. */
 START_TEST(an_infinite_gradient_in_a_chunk_is_named_in_its_round)
 {
     static const char *const rows[][2] = {
@@ -370,55 +371,35 @@ START_TEST(an_infinite_gradient_in_a_chunk_is_named_in_its_round)
 END_TEST
 
 /* 64 chunks are one vector, and 4 nodes send. */
-START_TEST(two_hops_hold_at_most_three_vectors)
+START_TEST(two_hops_keep_the_budget_of_the_windows)
 {
+    static const struct {
+        size_t vectors;
+        p2pi_storage storage;
+        size_t first_window; /* chunks */
+    } rows[] = { { 1, P2PI_STORE_AUTO, 8 },
+                 { 3, P2PI_STORE_AUTO, 24 },
+                 { 4, P2PI_STORE_AUTO, 64 },
+                 { 0, P2PI_STORE_AUTO, 64 },
+                 { 1, P2PI_STORE_FULL, 64 } };
     p2pi_engine_config config = on("complete", "dgd", "identity");
-    size_t sent = 0, first = 0;
+    size_t sent = 0;
     p2pi_task task;
 
     config.chunk = WIDTH * sizeof(double);
-    config.storage = _i == 0 ? P2PI_STORE_AUTO : P2PI_STORE_FULL;
+    config.window = rows[_i].vectors * DIM * sizeof(double);
+    config.storage = rows[_i].storage;
     ck_ok(start(&one, config, 0, 1));
     p2pi_engine_round(one.engines[0], 0);
     do {
         ck_ok(p2pi_engine_next(one.engines[0], &task));
         if (task.kind != P2PI_TASK_LISTEN)
             continue;
-        ck_assert(_i == 0 ? NODES * (first + task.number) <= 3 * LAYERS : task.number == LAYERS);
-        first = sent == 0 ? task.number : first;
+        ck_assert_uint_eq(task.number, MIN(rows[_i].first_window, LAYERS - sent));
         sent += task.number;
         ck_ok(p2pi_engine_close(one.engines[0]));
     } while (task.kind != P2PI_TASK_NONE);
     ck_assert(sent == LAYERS && gradients == 1);
-}
-END_TEST
-
-START_TEST(two_hops_of_updates_hold_less_than_one_vector)
-{
-    const p2p_layer layer = { "x", DIM, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, .flags = P2P_PROBLEM_UPDATES, .grad = gradient };
-    p2pi_engine_config config;
-    size_t sent = 0, first = 0;
-    p2pi_task task;
-
-    for (size_t i = 0; i < NODES; i++) {
-        p2p_problem_destroy(&problems[i]);
-        ck_ok(p2p_problem_callback(&problems[i], &table, &problems[i], P2P_F64));
-    }
-    config = on("complete", "sgd:step=0.1", "identity");
-    config.chunk = WIDTH * sizeof(double);
-    ck_ok(start(&one, config, 0, 1));
-    p2pi_engine_round(one.engines[0], 0);
-    do {
-        ck_ok(p2pi_engine_next(one.engines[0], &task));
-        if (task.kind != P2PI_TASK_LISTEN)
-            continue;
-        ck_assert_uint_lt(NODES * (first + (sent > 0 ? task.number : 0)), LAYERS);
-        first = sent == 0 ? task.number : first;
-        sent += task.number;
-        ck_ok(p2pi_engine_close(one.engines[0]));
-    } while (task.kind != P2PI_TASK_NONE);
-    ck_assert(sent == LAYERS && NODES * first < LAYERS);
 }
 END_TEST
 
@@ -478,7 +459,7 @@ START_TEST(a_long_vector_has_the_parameters_of_two_chunks)
     char parameters[2][P2PI_SPEC_MAX];
 
     for (size_t k = 0; k < 2; k++) {
-        const p2p_layer layer = { "x", k ? P2P_LONG_VECTOR : 2 * P2PI_CHUNK_BYTES / sizeof(float), 1, 0, 0 };
+        const p2p_layer layer = { "x", k ? P2PI_LONG_VECTOR : 2 * P2PI_CHUNK_BYTES / sizeof(float), 1, 0, 0 };
         const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = gradient };
         p2pi_engine_config config = on("ring", "choco", compressor);
         p2pi_engine *engine;
@@ -656,8 +637,7 @@ parts_suite(void)
     tcase_add_test(tc, a_chunk_is_mixed_while_others_travel);
     tcase_add_test(tc, a_failure_within_a_hop_keeps_the_optimum);
     tcase_add_loop_test(tc, an_infinite_gradient_in_a_chunk_is_named_in_its_round, 0, 7);
-    tcase_add_loop_test(tc, two_hops_hold_at_most_three_vectors, 0, 2);
-    tcase_add_test(tc, two_hops_of_updates_hold_less_than_one_vector);
+    tcase_add_loop_test(tc, two_hops_keep_the_budget_of_the_windows, 0, 5);
     tcase_add_loop_test(tc, windows_keep_delays_and_clipping, 0, 4);
     tcase_add_test(tc, messages_go_where_the_driver_wants_them);
     tcase_add_loop_test(tc, a_delay_sends_before_the_gradient, 0, 3);
