@@ -6,8 +6,10 @@
 #include "lockstep.h"
 #include "method/method_family.h"
 #include "runner.h"
+#include "swarm/catalogue.h"
 
 #include <p2popt/random.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { NODES = 4, ROWS = 64, FEATURES = 5, BATCH = 4, ROUNDS = 6 };
@@ -135,6 +137,63 @@ START_TEST(a_round_allocates_nothing)
 }
 END_TEST
 
+/* ---- the vectors of an engine */
+
+/* The vectors are long enough for the code of long vectors, and so short that an arena maps no pages for them. */
+enum { ENTRIES = 4160 };
+
+static size_t
+bytes_of_engine(p2pi_engine_config config, size_t dim)
+{
+    char spec[32];
+    p2pi_engine *engine;
+    size_t bytes;
+
+    snprintf(spec, sizeof spec, "quadratic:dim=%zu", dim);
+    ck_ok(p2p_problem_new(&config.problem, spec, NULL, P2P_F32, 0, NODES, 1));
+    ck_ok(p2pi_catalogue_method(config.method, &config.table));
+    bytes = failing_memory_requested();
+    ck_ok(p2pi_engine_new(&engine, &config));
+    bytes = failing_memory_requested() - bytes;
+    p2pi_engine_destroy(&engine);
+    p2p_problem_destroy(&config.problem);
+    return bytes;
+}
+
+/* Each engine has six vectors: x, g, a copy of x that shows its movement, its own message, and two of scratch. */
+START_TEST(an_engine_allocates_the_vectors_of_its_method)
+{
+    static const struct {
+        const char *method, *topology;
+        p2pi_storage storage;
+        int more;
+    } rows[] = {
+        { "dgd:step=0.1", "ring", P2PI_STORE_FULL, 0 },
+        { "dgd:step=0.1", "complete", P2PI_STORE_FULL, 0 },
+        { "sgd:step=0.1", "complete", P2PI_STORE_FULL, 0 },
+        { "choco:step=0.1", "ring", P2PI_STORE_FULL, 3 }, /* a reference of each member */
+        { "cold:step=0.1", "ring", P2PI_STORE_FULL, 6 },  /* and a dual vector of each edge, and their sum */
+        { "cold:step=0.1", "complete", P2PI_STORE_FULL, 8 },
+        { "choco:step=0.1", "complete", P2PI_STORE_SUM,
+          3 }, /* its reference, the Laplacian, and a message that rebuilds it */
+        { "cold:step=0.1", "ring", P2PI_STORE_SUM, 4 }, /* sums do not grow with the degree */
+        { "cold:step=0.1", "complete", P2PI_STORE_SUM, 4 },
+    };
+    p2p_topology_figures figures;
+    p2pi_engine_config config = {
+        .figures = &figures, .method = rows[_i].method, .compressor = "identity", .storage = rows[_i].storage
+    };
+    double growth;
+
+    ck_ok(p2p_topology_new(&topology, rows[_i].topology, NULL, NODES, 1));
+    ck_ok(p2p_topology_measure(topology, &figures));
+    config.topology = topology;
+    growth = (double)bytes_of_engine(config, ENTRIES + 1024) - (double)bytes_of_engine(config, ENTRIES);
+    ck_assert_double_eq_tol(growth / (1024 * sizeof(float)), 6 + rows[_i].more, 0.1);
+    p2p_topology_destroy(&topology);
+}
+END_TEST
+
 /* ---- checkpoints */
 
 enum { KEPT_MAX = 1 << 18 };
@@ -217,6 +276,7 @@ main(void)
     TCase *tc = tcase_create("methods");
 
     tcase_add_loop_test(tc, a_round_allocates_nothing, 0, (int)count_methods());
+    tcase_add_loop_test(tc, an_engine_allocates_the_vectors_of_its_method, 0, 9);
     tcase_add_loop_test(tc, a_checkpoint_changes_nothing, 0, LOW_RANKS + (int)count_methods());
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
