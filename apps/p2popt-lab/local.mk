@@ -12,7 +12,6 @@ p2popt_lab_SOURCES = \
 	%D%/gof/gof_domain.c %D%/gof/gof_domain.h \
 	%D%/gof/gof_poll.c %D%/gof/gof_poll.h \
 	%D%/gof/gof_statistic.c %D%/gof/gof_statistic.h \
-	%D%/gof/gof_table.c %D%/gof/gof_table.h \
 	%D%/gof/gof_test.c %D%/gof/gof_test.h \
 	%D%/gof/gof_users.c %D%/gof/gof_users.h \
 	%D%/lab_commands.h \

@@ -67,6 +67,9 @@ P2P_API p2p_status p2p_data_read(p2p_data **out, const char *path, const p2p_sha
  * dropped. Missing values are an error if both the schema and the path have missing=error. Otherwise they are treated
  * as with missing=mean. A level that the schema lacks sets no feature. A label that is absent or unknown is NaN.
  *
+ * A schema without features reads one column of a table, as the labels. label.name is a name or a number from 1, and
+ * the option label of the path replaces it. Without both, the last column is read.
+ *
  * @param schema copied, without its sites.
  * @return as p2p_data_read. P2P_EINVAL also names a missing column, or a wrong member of the schema.
  */

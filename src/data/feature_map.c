@@ -96,7 +96,7 @@ p2pi_features_new(p2pi_features **out, p2pi_scan *scan, const p2p_schema *schema
         (self->values = p2pi_arena_array(scan->arena, count, sizeof *self->values)) == NULL)
         return P2P_ENOMEM;
     self->count = count;
-    return count > 0 ? prepare_columns(self, scan, schema) : check_sparse(scan, schema);
+    return p2pi_scan_is_table(scan) ? prepare_columns(self, scan, schema) : check_sparse(scan, schema);
 }
 
 /* A missing value has no place. A file that has changed since the scan may also have new levels. */

@@ -32,8 +32,8 @@ p2pi_schema_take(p2p_schema *out, const p2p_schema *given)
                             i);
         features += out->columns[i].level_count > 0 ? out->columns[i].level_count : 1;
     }
-    if (out->features == 0 || out->features > INT32_MAX)
-        return p2p_fail(P2P_EINVAL, "schema: %zu features: expected 1 to %d", out->features, INT32_MAX);
+    if (out->features > INT32_MAX)
+        return p2p_fail(P2P_EINVAL, "schema: %zu features: expected at most %d", out->features, INT32_MAX);
     if (features > 0 && features != out->features)
         return p2p_fail(P2P_EINVAL, "schema: %zu features: expected the %zu of its columns", out->features, features);
     return P2P_OK;

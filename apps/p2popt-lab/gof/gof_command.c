@@ -57,7 +57,7 @@ print_text(const fit *f, const gof_verdict *v)
 
     printf("%s: p-value %.4g, level %g, distance %g\n", word_for(f, v), v->p_value, f->level, f->test.eps);
     printf("%zu users, %.0f needed; Z = %.4g, deviation %.4g\n", v->users, v->needed, v->z, v->deviation);
-    printf("%zu symbols as %zu, in %zu parts of %zu users or more; %u shared bits", f->users.p.count,
+    printf("%zu symbols as %zu, in %zu parts of %zu users or more; %u shared bits", f->users.symbols,
            r->domain.images, r->statistic.parts, v->least, f->test.shared);
     if (f->test.wished > f->test.shared)
         printf(" of %u, since more would not help", f->test.wished);
@@ -71,7 +71,7 @@ print_json(const fit *f, const gof_verdict *v)
     json_t *object = json_pack("{s:s, s:o, s:o, s:o, s:I, s:o, s:I, s:I, s:I, s:I, s:I}", "verdict", word_for(f, v),
                                "p_value", json_number(v->p_value), "z", json_number(v->z), "deviation",
                                json_number(v->deviation), "users", (json_int_t)v->users, "users_needed",
-                               json_number(v->needed), "symbols", (json_int_t)f->users.p.count, "images",
+                               json_number(v->needed), "symbols", (json_int_t)f->users.symbols, "images",
                                (json_int_t)r->domain.images, "parts", (json_int_t)r->statistic.parts, "least_users",
                                (json_int_t)v->least, "shared_bits", (json_int_t)f->test.shared);
 
@@ -149,7 +149,7 @@ static const command_option options[] = {
     { "swarm", OPTION_SWARM, "FILE", "a swarm description for the following keys" },
     { "nodes", OPTION_NODES, "N", "number of nodes [from the topology]" },
     { "topology", OPTION_TOPOLOGY, "SPEC", "communication graph [ring]" },
-    { "data", OPTION_DATA, "FILE", "text table with one user per line" },
+    { "data", OPTION_DATA, "FILE", "table with one user per row" },
     { "shard", OPTION_SHARD, "SPEC", "distribution of the rows among the nodes [contiguous]" },
     { "seed", OPTION_SEED, "N", "seed of all random numbers [1]" },
     { "transport", OPTION_TRANSPORT, "SPEC", "transport within this process: sim or inproc [sim]" },

@@ -19,13 +19,13 @@ static p2p_status
 open_round(gof_test *self, unsigned t)
 {
     gof_round *r = &self->round[t];
-    p2p_status st = gof_domain_draw(&r->domain, self->users->p.count, self->shared, self->seed, t);
+    p2p_status st = gof_domain_draw(&r->domain, self->users->symbols, self->shared, self->seed, t);
 
     if (st != P2P_OK)
         return st;
     if ((r->q = calloc(r->domain.images, sizeof *r->q)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu symbols", r->domain.images);
-    gof_push(&r->domain, self->users->p.value, r->q);
+    gof_push(&r->domain, self->users->p, r->q);
     return gof_statistic_open(&r->statistic, r->q, r->domain.images, self->bits);
 }
 
@@ -59,7 +59,7 @@ usual_rounds(unsigned shared)
 static p2p_status
 choose_bits(gof_test *self)
 {
-    const unsigned most = least(gof_useful_bits(self->users->p.count, self->bits), SHARED_MOST),
+    const unsigned most = least(gof_useful_bits(self->users->symbols, self->bits), SHARED_MOST),
                    rounds = self->rounds;
     unsigned best = 0;
     double fewest = INFINITY;
@@ -83,7 +83,7 @@ gof_test_open(gof_test *self)
 {
     p2p_status st = P2P_OK;
 
-    self->shared = least(gof_useful_bits(self->users->p.count, self->bits), self->wished);
+    self->shared = least(gof_useful_bits(self->users->symbols, self->bits), self->wished);
     if (self->wished == GOF_AUTO && (st = choose_bits(self)) != P2P_OK)
         return st;
     if (self->rounds == GOF_AUTO)
@@ -110,7 +110,7 @@ gof_test_ask(void *user, size_t rank, uint32_t *own)
 
     for (size_t u = self->users->first[rank]; u < self->users->first[rank + 1]; u++) {
         const gof_round *r = &self->round[u % self->rounds];
-        const size_t image = gof_image(&r->domain, (size_t)self->users->symbols.value[u]);
+        const size_t image = gof_image(&r->domain, (size_t)self->users->symbol[u]);
 
         own[u] = gof_answer(&r->statistic, u / self->rounds, image);
     }
@@ -119,12 +119,12 @@ gof_test_ask(void *user, size_t rank, uint32_t *own)
 void
 gof_test_describe(const gof_test *self, char *text, size_t cap)
 {
-    const gof_column *p = &self->users->p;
+    const gof_users *users = self->users;
     uint64_t hash = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
 
-    for (size_t i = 0; i < p->count * sizeof *p->value; i++)
-        hash = (hash ^ ((const unsigned char *)p->value)[i]) * UINT64_C(0x100000001b3);
-    snprintf(text, cap, "%016llx/%zu/%u/%u/%u", (unsigned long long)hash, p->count, self->bits, self->shared,
+    for (size_t i = 0; i < users->symbols * sizeof *users->p; i++)
+        hash = (hash ^ ((const unsigned char *)users->p)[i]) * UINT64_C(0x100000001b3);
+    snprintf(text, cap, "%016llx/%zu/%u/%u/%u", (unsigned long long)hash, users->symbols, self->bits, self->shared,
              self->rounds);
 }
 

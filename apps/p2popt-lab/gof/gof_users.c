@@ -1,70 +1,94 @@
 #include "gof/gof_users.h"
 
+#include "common/data_file.h"
 #include "gof/gof_domain.h"
 
+#include <limits.h>
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Files have few digits, and hands round generously: three times 0.33 is meant to be 1. */
+/* Files have rounded numbers: three times 0.33 is meant to be 1. */
 static const double sum_slack = 0.02;
 
+/* The column becomes the labels of the data set. */
 static p2p_status
-take_reference(const gof_users *u, const char *path)
+read_column(p2p_data **out, const char *path, const char *column)
 {
-    double sum = 0;
-
-    for (size_t x = 0; x < u->p.count; x++) {
-        if (u->p.value[x] < 0)
-            return p2p_fail(P2P_EINVAL, "%s:%zu: %g: expected a probability", path, u->p.line[x], u->p.value[x]);
-        sum += u->p.value[x];
-    }
-    if (u->p.count < 2 || u->p.count > GOF_SYMBOLS_MAX)
-        return p2p_fail(P2P_EINVAL, "%s: %zu symbols: expected 2 to %d", path, u->p.count, GOF_SYMBOLS_MAX);
-    if (fabs(sum - 1) > sum_slack)
-        return p2p_fail(P2P_EINVAL, "%s: the probabilities sum to %.9g: expected 1 within %g", path, sum, sum_slack);
-    for (size_t x = 0; x < u->p.count; x++)
-        u->p.value[x] /= sum;
-    return P2P_OK;
-}
-
-static p2p_status
-check_symbols(const gof_users *u, const char *path)
-{
-    for (size_t i = 0; i < u->symbols.count; i++) {
-        const double x = u->symbols.value[i];
-
-        if (!(x >= 0 && x < (double)u->p.count) || x != floor(x))
-            return p2p_fail(P2P_EINVAL, "%s:%zu: symbol %g: expected an integer from 0 to %zu", path,
-                            u->symbols.line[i], x, u->p.count - 1);
-    }
-    return P2P_OK;
-}
-
-/* Rows go to nodes by the swarm's rule for shards; symbols are put in order of their nodes. */
-static p2p_status
-distribute(gof_users *u, const char *shard)
-{
-    const size_t nodes = u->nodes;
-    p2p_data *all, **part = calloc(nodes, sizeof *part);
-    double *to = u->symbols.value;
+    const p2p_schema schema = { .size = sizeof schema, .label.name = column };
+    char spec[PATH_MAX + sizeof "csv:"];
     p2p_status st;
 
-    u->first = calloc(nodes + 1, sizeof *u->first);
-    if (part == NULL || u->first == NULL)
-        st = p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", nodes);
-    else if ((st = p2p_data_from_dense(&all, u->symbols.count, 1, to, to)) == P2P_OK) {
-        st = p2p_data_split(all, shard, nodes, part);
-        p2p_data_destroy(&all);
-    }
-    for (size_t i = 0; i < nodes && st == P2P_OK; i++) {
-        const size_t rows = p2p_data_rows(part[i]);
+    snprintf(spec, sizeof spec, "%s%s", strchr(path, ':') == NULL ? "csv:" : "", path);
+    if ((st = p2p_data_read_as(out, spec, &schema)) == P2P_OK)
+        data_file_report_guesses(*out);
+    return st;
+}
 
-        memcpy(to + u->first[i], p2p_data_labels(part[i]), rows * sizeof *to);
-        u->first[i + 1] = u->first[i] + rows;
-        p2p_data_destroy(&part[i]);
+static p2p_status
+take_reference(gof_users *u, const p2p_data *reference, const char *path)
+{
+    const double *p = p2p_data_labels(reference);
+    double sum = 0;
+
+    u->symbols = p2p_data_rows(reference);
+    for (size_t x = 0; x < u->symbols; x++) {
+        if (!(p[x] >= 0))
+            return p2p_fail(P2P_EINVAL, "%s: row %zu: %g: expected a probability", path, x + 1, p[x]);
+        sum += p[x];
     }
-    free(part);
+    if (u->symbols < 2 || u->symbols > GOF_SYMBOLS_MAX)
+        return p2p_fail(P2P_EINVAL, "%s: %zu symbols: expected 2 to %d", path, u->symbols, GOF_SYMBOLS_MAX);
+    if (fabs(sum - 1) > sum_slack)
+        return p2p_fail(P2P_EINVAL, "%s: the probabilities sum to %.9g: expected 1 within %g", path, sum, sum_slack);
+    if ((u->p = calloc(u->symbols, sizeof *u->p)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for %zu symbols", u->symbols);
+    for (size_t x = 0; x < u->symbols; x++)
+        u->p[x] = p[x] / sum;
+    return P2P_OK;
+}
+
+static p2p_status
+check_symbols(const gof_users *u, const p2p_data *users, const char *path)
+{
+    for (size_t i = 0; i < p2p_data_rows(users); i++) {
+        const double x = p2p_data_labels(users)[i];
+
+        if (!(x >= 0 && x < (double)u->symbols) || x != floor(x))
+            return p2p_fail(P2P_EINVAL, "%s: row %zu: symbol %g: expected an integer from 0 to %zu", path, i + 1, x,
+                            u->symbols - 1);
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+join_shards(gof_users *u, p2p_data *const *shards)
+{
+    for (size_t i = 0; i < u->nodes; i++)
+        u->first[i + 1] = u->first[i] + p2p_data_rows(shards[i]);
+    u->count = u->first[u->nodes];
+    if ((u->symbol = calloc(u->count, sizeof *u->symbol)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for %zu users", u->count);
+    for (size_t i = 0; i < u->nodes; i++)
+        memcpy(u->symbol + u->first[i], p2p_data_labels(shards[i]), p2p_data_rows(shards[i]) * sizeof *u->symbol);
+    return P2P_OK;
+}
+
+static p2p_status
+distribute(gof_users *u, const p2p_data *users, const char *rule)
+{
+    p2p_data **shards = calloc(u->nodes, sizeof *shards);
+    p2p_status st;
+
+    u->first = calloc(u->nodes + 1, sizeof *u->first);
+    if (shards == NULL || u->first == NULL)
+        st = p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", u->nodes);
+    else if ((st = p2p_data_split(users, rule, u->nodes, shards)) == P2P_OK)
+        st = join_shards(u, shards);
+    for (size_t i = 0; shards != NULL && i < u->nodes; i++)
+        p2p_data_destroy(&shards[i]);
+    free(shards);
     return st;
 }
 
@@ -72,24 +96,27 @@ p2p_status
 gof_users_read(gof_users *out, const char *reference, const char *data, const char *column, const char *shard,
                size_t nodes)
 {
+    p2p_data *table;
     p2p_status st;
 
     *out = (gof_users){ .nodes = nodes };
     if (data[0] == '\0')
         return p2p_fail(P2P_EINVAL, "no data: give --data FILE");
-    if ((st = gof_column_read(&out->p, reference, NULL)) != P2P_OK ||
-        (st = take_reference(out, reference)) != P2P_OK ||
-        (st = gof_column_read(&out->symbols, data, column)) != P2P_OK || (st = check_symbols(out, data)) != P2P_OK)
-        return st;
-    out->count = out->symbols.count;
-    return distribute(out, shard);
+    if ((st = read_column(&table, reference, NULL)) == P2P_OK)
+        st = take_reference(out, table, reference);
+    p2p_data_destroy(&table);
+    if (st == P2P_OK && (st = read_column(&table, data, column)) == P2P_OK &&
+        (st = check_symbols(out, table, data)) == P2P_OK)
+        st = distribute(out, table, shard);
+    p2p_data_destroy(&table);
+    return st;
 }
 
 void
 gof_users_clear(gof_users *self)
 {
-    gof_column_clear(&self->p);
-    gof_column_clear(&self->symbols);
+    free(self->p);
+    free(self->symbol);
     free(self->first);
-    self->first = NULL;
+    *self = (gof_users){ .p = NULL };
 }

@@ -1,22 +1,23 @@
-/* Who is asked in a test of fit: the reference distribution, and the users of each node with their symbols. */
+/* The input of a test of fit: the reference distribution, and the symbols of the users of each node. */
 #ifndef GOF_USERS_H
 #define GOF_USERS_H
 
-#include "gof/gof_table.h"
+#include <p2popt.h>
 
 typedef struct {
-    gof_column p;       /* of symbols 0, 1, ... */
-    gof_column symbols; /* of the users, in order of their nodes */
-    size_t *first;      /* user of each node, then how many there are */
-    size_t nodes, count;
+    double *p;      /* probabilities of the symbols 0 to symbols - 1 */
+    double *symbol; /* of each user, in the order of their nodes */
+    size_t *first;  /* index of the first user of each node, and then count */
+    size_t symbols, nodes, count;
 } gof_users;
 
 /**
- * Read both files and distribute the users to nodes by a rule for shards.
+ * Read both tables, and distribute the users among the nodes by a shard rule. Call gof_users_clear afterwards, also
+ * after an error.
  *
- * @param reference a probability a line.
- * @param column    of data, as for gof_column_read.
- * @return also P2P_EINVAL, with file:line where there is one. Free with gof_users_clear, also after an error.
+ * @param reference, data paths as for p2p_data_read. Without a prefix, the format is csv.
+ * @param column          of data: a name, or a number from 1. NULL: the last column.
+ * @return P2P_OK; P2P_EINVAL: a number is no probability or no symbol; the errors of p2p_data_read_as.
  */
 p2p_status gof_users_read(gof_users *out, const char *reference, const char *data, const char *column,
                           const char *shard, size_t nodes);

@@ -8,14 +8,20 @@
 #include <string.h>
 
 void
+data_file_report_guesses(const p2p_data *data)
+{
+    for (size_t i = 0; p2p_data_guess(data, i) != NULL; i++)
+        fprintf(stderr, "%s: notice: %s\n", command_program, p2p_data_guess(data, i));
+}
+
+void
 data_file_report(const p2p_data *data, const char *path)
 {
     if (p2p_data_schema(data)->column_count == 0 || strncmp(path, "sample:", 7) == 0)
         return;
     progress_clear();
     fprintf(stderr, "%s: %s: %s\n", command_program, path, p2p_data_summary(data));
-    for (size_t i = 0; p2p_data_guess(data, i) != NULL; i++)
-        fprintf(stderr, "%s: notice: %s\n", command_program, p2p_data_guess(data, i));
+    data_file_report_guesses(data);
 }
 
 /* Returns 1 if the problem has the option intercept, and the spec does not switch it on. */

@@ -10,6 +10,9 @@ p2p_status data_file_read(p2p_data **out, const char *path, const char *rule);
 /** Print the summary and the guesses of a table to standard error. Installed samples need no report. */
 void data_file_report(const p2p_data *data, const char *path);
 
+/** Print only the guesses. */
+void data_file_report_guesses(const p2p_data *data);
+
 /** Recommend scale and intercept=yes on standard error, if the problem with this spec needs them. */
 void data_file_advise(const p2p_data *data, const char *path, const char *problem);
 

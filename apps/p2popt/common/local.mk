@@ -3,6 +3,7 @@ tool_cppflags = -I$(top_srcdir)/include -I$(top_srcdir)/apps/p2popt $(os_cppflag
 tool_cflags = $(P2P_CFLAGS) $(BLAS_CFLAGS) $(SODIUM_CFLAGS) $(JANSSON_CFLAGS) $(CZMQ_CFLAGS) $(ZMQ_CFLAGS) $(LAPACKE_CFLAGS)
 tool_ldadd = libtoolcommon.a libp2popt.la libos.la $(BLAS_LIBS) $(SODIUM_LIBS) $(JANSSON_LIBS) $(CZMQ_LIBS) $(ZMQ_LIBS) $(LAPACKE_LIBS)
 
+ARFLAGS = cr
 noinst_LIBRARIES = libtoolcommon.a
 libtoolcommon_a_SOURCES = \
 	%D%/certificate.c %D%/certificate.h \

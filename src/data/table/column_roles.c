@@ -334,6 +334,20 @@ match_order(chooser *self, const p2pi_format *format, const p2p_schema *schema)
     return st;
 }
 
+/* For a schema without features. */
+static p2p_status
+match_label(chooser *self, const p2p_schema *schema)
+{
+    p2p_status st = find_label(self);
+
+    if (st == P2P_OK && label_is(self, "auto") && schema->label.name != NULL)
+        st = find(self->grid, "column ", p2pi_span_of(schema->label.name), &self->label);
+    if (self->label == P2PI_NO_COLUMN)
+        self->label = label_is(self, "first") ? 0 : self->grid->width - 1;
+    self->roles->used[self->roles->count++] = self->label;
+    return st;
+}
+
 p2p_status
 p2pi_roles_match(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *grid, const p2p_schema *schema)
 {
@@ -342,7 +356,9 @@ p2pi_roles_match(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *gr
     chooser self;
     p2p_status st = begin(&self, out, grid, named ? count : grid->width);
 
-    if (st == P2P_OK)
+    if (st == P2P_OK && schema->features == 0)
+        st = match_label(&self, schema);
+    else if (st == P2P_OK)
         st = named ? match_names(&self, schema) : match_order(&self, format, schema);
     for (size_t i = 0; i < out->count && st == P2P_OK; i++) {
         const size_t levels = i == 0 ? schema->label.level_count : count > 0 ? schema->columns[i - 1].level_count : 0;

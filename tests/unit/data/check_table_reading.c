@@ -238,6 +238,25 @@ START_TEST(a_schema_without_columns_gives_the_width)
 }
 END_TEST
 
+START_TEST(a_schema_without_features_reads_one_column)
+{
+    p2p_schema schema = { sizeof schema, .label.name = "n" };
+    p2p_data *data;
+
+    ck_ok(p2p_data_read_as(&data, write_table("", "name,n,note\n\"a, b\",7,\n3,8,x\n"), &schema));
+    ck_assert_uint_eq(p2p_data_rows(data), 2);
+    ck_assert_uint_eq(p2p_data_features(data), 0);
+    ck_assert_double_eq(p2p_data_labels(data)[1], 8);
+    p2p_data_destroy(&data);
+    ck_fails(p2p_data_read_as(&data, write_table("", "0.25\n0.75\n"), &schema), P2P_EINVAL,
+             "column n: no such column");
+    schema.label.name = NULL;
+    ck_ok(p2p_data_read_as(&data, write_table("", "0.25\n0.75\n"), &schema));
+    ck_assert_double_eq(p2p_data_labels(data)[0], 0.25);
+    p2p_data_destroy(&data);
+}
+END_TEST
+
 Suite *
 tables_suite(void)
 {
@@ -253,6 +272,7 @@ tables_suite(void)
     tcase_add_test(tc, a_column_distributes_the_rows);
     tcase_add_loop_test(tc, new_rows_follow_the_schema, 0, COUNT(new_rows));
     tcase_add_loop_test(tc, a_schema_without_columns_gives_the_width, 0, 2);
+    tcase_add_test(tc, a_schema_without_features_reads_one_column);
     suite_add_tcase(suite, tc);
     return suite;
 }
