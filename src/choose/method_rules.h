@@ -12,6 +12,6 @@ typedef struct {
 } p2pi_method_rule;
 
 /** Returns the first rule that applies. There is one for every situation. */
-const p2pi_method_rule *p2pi_method_rule_for(unsigned situation);
+const p2pi_method_rule *p2pi_method_rule_for(const p2pi_situation *situation);
 
 #endif

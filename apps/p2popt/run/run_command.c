@@ -284,7 +284,7 @@ choose_method(local_run *run)
 {
     p2p_status st;
 
-    run->choice.rules.situation = run->profile != NULL ? P2P_IF_PROFILE : 0;
+    run->choice.rules.one_vector = run->profile != NULL;
     run->choice.rules.transport = run->transport;
     st = method_choice_apply(&run->choice, run->swarm, run->nodes, local_objective_first(run->objective));
     if (st == P2P_OK && !run->quiet)

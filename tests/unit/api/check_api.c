@@ -1,5 +1,6 @@
 #include "runner.h"
 
+Suite *choice_suite(void);
 Suite *host_suite(void);
 Suite *misuse_suite(void);
 Suite *own_loop_suite(void);
@@ -10,7 +11,7 @@ Suite *updates_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { host_suite(),   misuse_suite(),    own_loop_suite(),
+    Suite *suites[] = { choice_suite(), host_suite(),      misuse_suite(), own_loop_suite(),
                         saving_suite(), simulator_suite(), updates_suite() };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

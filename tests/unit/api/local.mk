@@ -2,6 +2,7 @@ check_PROGRAMS += check_api
 TESTS += check_api
 check_api_SOURCES = \
 	%D%/check_api.c \
+	%D%/check_choice.c \
 	%D%/check_host.c \
 	%D%/check_misuse.c \
 	%D%/check_own_loop.c \

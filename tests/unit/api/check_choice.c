@@ -1,0 +1,86 @@
+/* The automatic choice and the candidates, as a program calls them. */
+#include "runner.h"
+
+#include <p2popt.h>
+#include <stdio.h>
+#include <string.h>
+
+static p2p_swarm *swarm;
+static p2p_choice choice;
+static char listed[8192];
+
+static void
+setup(void)
+{
+    ck_ok(p2p_swarm_new(&swarm));
+    ck_ok(p2p_swarm_set(swarm, "problem", "logistic:lambda=1e-2"));
+    ck_ok(p2p_swarm_set(swarm, "data", "sample:heart"));
+    choice = (p2p_choice){ .size = sizeof choice, .nodes = 8 };
+}
+
+static void
+teardown(void)
+{
+    p2p_swarm_destroy(&swarm);
+}
+
+static void
+append(void *user, const char *method, const char *compressor, const char *topology)
+{
+    const size_t used = strlen(listed);
+
+    (void)user;
+    snprintf(listed + used, sizeof listed - used, "%s/%s/%s ", method, compressor, topology);
+}
+
+static const char *
+candidates(const char *method)
+{
+    listed[0] = '\0';
+    ck_ok(p2p_swarm_candidates(swarm, &choice, method, append, NULL));
+    return listed;
+}
+
+START_TEST(one_vector_excludes_newton)
+{
+    choice.one_vector = _i;
+    ck_ok(p2p_swarm_choose(swarm, &choice));
+    ck_assert_str_eq(p2p_swarm_get(swarm, "method"), _i ? "cold" : "newton-tracking");
+}
+END_TEST
+
+START_TEST(candidates_suit_the_problem)
+{
+    ck_assert_ptr_nonnull(strstr(candidates(NULL), "cold/qinf:bits=4/ring "));
+    ck_assert_ptr_null(strstr(listed, "robust-gossip"));
+    ck_ok(p2p_swarm_set(swarm, "aggregator", "trimmed-mean"));
+    ck_assert_str_eq(candidates(NULL), "robust-gossip//complete robust-choco/qinf:bits=4/complete dgd//complete ");
+}
+END_TEST
+
+START_TEST(a_named_method_gets_each_suitable_topology)
+{
+    static const char *const given[] = { "topology", NULL };
+
+    ck_assert_str_eq(candidates("gt"), "gt//complete gt//star gt//exponential gt//ring ");
+    choice.transport = "sim:churn=3";
+    ck_assert_str_eq(candidates("gt"), "gt//complete gt//exponential gt//ring ");
+    choice.given = given;
+    ck_assert_str_eq(candidates("gt"), "gt// ");
+    ck_fails(p2p_swarm_candidates(swarm, &choice, NULL, NULL, NULL), P2P_EINVAL, "NULL");
+}
+END_TEST
+
+Suite *
+choice_suite(void)
+{
+    Suite *suite = suite_create("choice");
+    TCase *tc = tcase_create("choice");
+
+    tcase_add_checked_fixture(tc, setup, teardown);
+    tcase_add_loop_test(tc, one_vector_excludes_newton, 0, 2);
+    tcase_add_test(tc, candidates_suit_the_problem);
+    tcase_add_test(tc, a_named_method_gets_each_suitable_topology);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
