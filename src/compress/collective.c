@@ -15,8 +15,8 @@ p2pi_collective_stages(p2p_compressor *self, const p2p_env *env, const p2pi_stag
 
     if (c->scheme->stages != NULL)
         c->scheme->stages(c, env);
-    *stages = c->plan.stage;
-    return c->plan.stages;
+    *stages = c->info.stage;
+    return c->info.stages;
 }
 
 size_t
@@ -32,7 +32,7 @@ p2pi_collective_most(p2p_compressor *self)
 {
     const p2pi_codec *c = p2pi_compressor_codec(self);
 
-    return c->scheme->stages != NULL ? P2PI_STAGES_MAX : c->plan.stages;
+    return c->scheme->stages != NULL ? P2PI_STAGES_MAX : c->info.stages;
 }
 
 p2p_status
@@ -42,7 +42,7 @@ p2pi_collective_emit(p2p_compressor *self, size_t stage, p2p_view x, const p2p_e
     unsigned flush;
     p2p_status st;
 
-    if (c->plan.stage[stage].reduction == P2PI_REDUCE_NONE)
+    if (c->info.stage[stage].reduction == P2PI_REDUCE_NONE)
         return p2p_fail(P2P_ENOTSUP,
                         "compressor %s: its messages cannot be reduced: expected a linear or additive one",
                         p2p_compressor_spec(self));
@@ -59,7 +59,7 @@ p2pi_collective_absorb(p2p_compressor *self, size_t stage, const p2p_env *env, c
     p2pi_codec *c = p2pi_compressor_codec(self);
     p2p_status st = c->scheme->absorb(c, stage, env, buf);
 
-    c->absorbed = st == P2P_OK && stage + 1 == c->plan.stages;
+    c->absorbed = st == P2P_OK && stage + 1 == c->info.stages;
     return st;
 }
 

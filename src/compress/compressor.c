@@ -25,7 +25,7 @@ is_reducible(p2pi_codec *c)
 
     if (c->scheme->stages != NULL)
         c->scheme->stages(c, &first);
-    return c->plan.stage[0].reduction != P2PI_REDUCE_NONE;
+    return c->info.stage[0].reduction != P2PI_REDUCE_NONE;
 }
 
 static p2p_status
@@ -60,7 +60,7 @@ p2pi_compressor_layered(p2p_compressor **out, const char *spec, const p2p_shape 
     if ((st = p2pi_arena_new(&self->arena)) != P2P_OK || (st = open_codec(self, spec, shape, layers)) != P2P_OK)
         goto fail;
     if (is_reducible(self->codec))
-        self->codec->plan.constants.traits |= P2P_REDUCIBLE;
+        self->codec->info.constants.traits |= P2P_REDUCIBLE;
     p2pi_codec_format(self->codec, self->spec, sizeof self->spec);
     *out = self;
     return P2P_OK;
@@ -100,7 +100,7 @@ p2p_compressor_spec(const p2p_compressor *self)
 const p2p_compressor_constants *
 p2p_compressor_constants_of(const p2p_compressor *self)
 {
-    return &self->codec->plan.constants;
+    return &self->codec->info.constants;
 }
 
 p2pi_codec *
@@ -112,18 +112,18 @@ p2pi_compressor_codec(p2p_compressor *self)
 size_t
 p2p_compressor_bound(const p2p_compressor *self)
 {
-    return self->codec->plan.bound;
+    return self->codec->info.bound;
 }
 
 int
 p2p_compressor_state(const p2p_compressor *self, size_t index, const char **name, p2p_vec *value)
 {
-    const p2pi_layout *plan = &self->codec->plan;
+    const p2pi_codec_info *info = &self->codec->info;
 
-    if (index >= plan->states)
+    if (index >= info->states)
         return 0;
-    *name = plan->state[index].name;
-    *value = plan->state[index].value;
+    *name = info->state[index].name;
+    *value = info->state[index].value;
     return 1;
 }
 
@@ -260,7 +260,7 @@ p2p_compressor_weighted_error(const p2p_compressor *self, const double *diagonal
         *omega = error.omega;
         return error.weighted;
     }
-    *omega = c->plan.constants.traits & P2P_LOSSLESS ? 0 : c->plan.constants.omega;
+    *omega = c->info.constants.traits & P2P_LOSSLESS ? 0 : c->info.constants.omega;
     if (has_uncorrelated_errors(name))
         return *omega * p2p_vec_norminf((p2p_view){ diagonal, c->shape.dim, P2P_F64 });
     return *omega * largest;

@@ -242,14 +242,14 @@ choose_follower(p2pi_codec *c, p2pi_span spec, size_t plus, place at)
 }
 
 static p2p_status
-plan_scheme(p2pi_codec *c, p2pi_arena *arena)
+open_scheme(p2pi_codec *c, p2pi_arena *arena)
 {
     const p2pi_compressor_vt *member = c->part[0].member;
 
     c->real = p2pi_choice_real(&c->part[0], c->shape.type);
-    c->plan = (p2pi_layout){ .stages = 1, .constants = P2PI_NO_CONSTANTS, .moment = NAN, .gain = NAN };
+    c->info = (p2pi_codec_info){ .stages = 1, .constants = P2PI_NO_CONSTANTS, .moment = NAN, .gain = NAN };
     c->work = p2pi_arena_take(arena, member->work);
-    return c->work != NULL ? member->plan(c, arena) : P2P_ENOMEM;
+    return c->work != NULL ? member->open(c, arena) : P2P_ENOMEM;
 }
 
 static p2p_status
@@ -275,7 +275,7 @@ open_span(p2pi_codec **out, p2pi_span spec, place at)
     c->shape = *at.shape;
     c->layers = at.layers;
     c->comp = at.comp;
-    st = c->scheme == &p2pi_pipeline ? p2pi_pipeline_plan(c, at.arena) : plan_scheme(c, at.arena);
+    st = c->scheme == &p2pi_pipeline ? p2pi_pipeline_open(c, at.arena) : open_scheme(c, at.arena);
     return st != P2P_OK ? st : p2pi_arena_status(at.arena);
 }
 

@@ -39,7 +39,7 @@ typedef struct {
     size_t bytes;     /* of the stage's buffer, without P2PI_REDUCE_NONE */
 } p2pi_stage;
 
-/* ---- plan */
+/* ---- properties */
 
 enum { P2PI_STAGES_MAX = 3, P2PI_STATES_MAX = 4 };
 
@@ -63,7 +63,7 @@ typedef struct {
     /* E||C||^2 <= moment <E C, x> and <E C, x> >= gain ||x||^2: then a C is contractive with
      * delta = (2 a - a^2 moment) gain, best at a = 1/moment. NaN: not known. */
     double moment, gain;
-} p2pi_layout;
+} p2pi_codec_info;
 
 /** No traits, and NaN for every constant. Codecs and parts of pipelines start with these. */
 #define P2PI_NO_CONSTANTS                                                                                            \
@@ -115,7 +115,7 @@ typedef struct {
 
 /** If one of the first five functions is NULL, the first operand does the work. Call them through operand.h. */
 typedef struct {
-    /** buf[0..*len) = the message of x; buf holds c->plan.bound bytes. Memory moves on only if it succeeds. */
+    /** buf[0..*len) = the message of x; buf holds c->info.bound bytes. Memory moves on only if it succeeds. */
     p2p_status (*encode)(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len);
 
     /** Check the message and, when all of it is accepted, give the values to the target. P2P_EPROTO. */
@@ -130,13 +130,13 @@ typedef struct {
     /** Bits of an accepted message as papers count them. NULL without an operand: bits_nominal. */
     double (*nominal)(const p2pi_codec *c, const uint8_t *buf, size_t len);
 
-    /** Set the plan's stages for the round. NULL: they are the same in every round. */
+    /** Set c->info.stage for the round. NULL: they are the same in every round. */
     void (*stages)(p2pi_codec *c, const p2p_env *env);
     /** Equal parts of a stage, one behind the other, that differ in size of entries: columns. NULL: one. */
     size_t (*blocks)(const p2pi_codec *c, size_t stage);
 
     /**
-     * Collective execution, only called where no stage of the plan is P2PI_REDUCE_NONE: buf has the stage's bytes. x
+     * Collective execution, only called where no stage of c->info is P2PI_REDUCE_NONE: buf has the stage's bytes. x
      * is given in stage 0, and stays as long as p2pi_collective_emit demands. absorb checks
      * what came from others (P2P_EPROTO); its buffer stays as it is until finish.
      */
@@ -158,11 +158,11 @@ typedef struct {
     int follows;                                 /* C+NAME:options is another way to write NAME(C,options) */
     size_t work; /* bytes of the member's own struct, which it finds zeroed in `work` */
     /**
-     * Open a scheme: check the options, fill c->plan, take state and scratch from the arena. The plan starts without
+     * Open a scheme: check the options, fill c->info, take state and scratch from the arena. c->info starts without
      * constants and collective stages. The caller checks the arena afterwards, so the function needs to check only
      * memory that it touches itself.
      */
-    p2p_status (*plan)(p2pi_codec *c, p2pi_arena *arena);
+    p2p_status (*open)(p2pi_codec *c, p2pi_arena *arena);
 } p2pi_compressor_vt;
 
 /* ---- an opened compressor, or an operand of one */
@@ -184,7 +184,7 @@ struct p2pi_codec {
     unsigned comp;  /* random streams of parts are numbered from here */
     p2pi_real real; /* wire format of a scheme's reals: option vt */
     int absorbed;   /* the last collective stage has been accepted */
-    p2pi_layout plan;
+    p2pi_codec_info info;
     void *work;            /* the scheme's own, from the arena */
     const double *weights; /* of the entries, for the next message; NULL: equal weights */
     p2pi_echo *echo;       /* of the current message; NULL: it is not wanted */

@@ -71,7 +71,7 @@ open_trial(trial *t, const p2pi_codec *c, p2pi_arena *arena)
     t->sample = (p2p_vec){ p2pi_arena_array(arena, n, sizeof(double)), n, P2P_F64 };
     t->v = p2pi_take_vector(c, arena);
     t->q = p2pi_take_vector(c, arena);
-    t->message = p2pi_arena_take(arena, c->plan.bound);
+    t->message = p2pi_arena_take(arena, c->info.bound);
     p2pi_codec_format(c, spec, sizeof spec);
     return p2pi_codec_open_layered(&t->codec, spec, &c->shape, c->layers, arena); /* this checks the arena */
 }
@@ -83,7 +83,7 @@ open_trial(trial *t, const p2pi_codec *c, p2pi_arena *arena)
 static double
 error_of(const trial *t)
 {
-    const p2p_compressor_constants *k = &t->codec->plan.constants;
+    const p2p_compressor_constants *k = &t->codec->info.constants;
 
     return (k->traits & P2P_UNBIASED) && fabs(t->kept / t->norm - 1) > 0.25 ? k->omega : t->error / t->norm;
 }

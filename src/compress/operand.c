@@ -35,12 +35,12 @@ p2pi_choice_real(const p2pi_choice *part, p2p_dtype type)
 }
 
 void
-p2pi_inherit_plan(p2pi_codec *c)
+p2pi_inherit_info(p2pi_codec *c)
 {
-    c->plan = c->operand[0]->plan;
-    c->plan.constants.bias = c->plan.constants.variance = NAN;
-    c->plan.stages = 1;
-    c->plan.stage[0] = (p2pi_stage){ P2PI_REDUCE_NONE, 0, 0, 0 };
+    c->info = c->operand[0]->info;
+    c->info.constants.bias = c->info.constants.variance = NAN;
+    c->info.stages = 1;
+    c->info.stage[0] = (p2pi_stage){ P2PI_REDUCE_NONE, 0, 0, 0 };
 }
 
 p2p_vec
@@ -61,14 +61,14 @@ p2pi_scratch_vector(const p2pi_codec *c, p2pi_arena *arena, p2p_vec *v)
 p2p_vec
 p2pi_keep_state(p2pi_codec *c, const char *name, p2p_vec value)
 {
-    c->plan.state[c->plan.states++] = (p2pi_codec_state){ name, value };
+    c->info.state[c->info.states++] = (p2pi_codec_state){ name, value };
     return value;
 }
 
 void
 p2pi_keep_common(p2pi_codec *c, const char *name, p2p_vec value)
 {
-    c->plan.common |= 1u << c->plan.states;
+    c->info.common |= 1u << c->info.states;
     p2pi_keep_state(c, name, value);
 }
 
@@ -119,7 +119,7 @@ p2pi_codec_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len)
 {
     if (c->scheme->nominal != NULL)
         return c->scheme->nominal(c, buf, len);
-    return c->operand[0] != NULL ? p2pi_codec_nominal(c->operand[0], buf, len) : c->plan.constants.bits_nominal;
+    return c->operand[0] != NULL ? p2pi_codec_nominal(c->operand[0], buf, len) : c->info.constants.bits_nominal;
 }
 
 /* ---- frames */
@@ -152,7 +152,7 @@ p2pi_codec_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size
 size_t
 p2pi_codec_frame_extra(const p2pi_codec *c)
 {
-    size_t extra = FRAME_EXTRA + c->plan.frame_extra;
+    size_t extra = FRAME_EXTRA + c->info.frame_extra;
 
     for (size_t i = 0; i < P2PI_OPERANDS_MAX && c->operand[i] != NULL; i++)
         extra += p2pi_codec_frame_extra(c->operand[i]);

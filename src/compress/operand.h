@@ -1,4 +1,4 @@
-/* Common code of schemes: their options, plans and vectors, and calls of a codec or of its operand. */
+/* Common code of schemes: their options, properties and vectors, and calls of a codec or of its operand. */
 #ifndef P2PI_OPERAND_H
 #define P2PI_OPERAND_H
 
@@ -14,15 +14,15 @@ int64_t p2pi_choice_word(const p2pi_choice *part, const char *key);
 /** The wire format that option vt names. The default is the element type. */
 p2pi_real p2pi_choice_real(const p2pi_choice *part, p2p_dtype type);
 
-/** Copy the plan of the first operand, without its collective stages. */
-void p2pi_inherit_plan(p2pi_codec *c);
+/** Copy the info of the first operand, without its collective stages. */
+void p2pi_inherit_info(p2pi_codec *c);
 
 /** A vector of the codec's shape, zero. Without memory it has no data. */
 p2p_vec p2pi_take_vector(const p2pi_codec *c, p2pi_arena *arena);
 /** As p2pi_take_vector, but the vector is a scratch array (base/arena.h). */
 void p2pi_scratch_vector(const p2pi_codec *c, p2pi_arena *arena, p2p_vec *v);
 
-/** Add a state to the plan, and return it. */
+/** Add a state to c->info, and return it. */
 p2p_vec p2pi_keep_state(p2pi_codec *c, const char *name, p2p_vec value);
 /** Add a state that is equal at all nodes of an all-reduce. */
 void p2pi_keep_common(p2pi_codec *c, const char *name, p2p_vec value);

@@ -238,7 +238,7 @@ add_sketch(const json_t *g, const json_t *wanted)
             sketch.index[k++] = (uint32_t)i;
             sketch.known[i] = 1;
         }
-    p2pi_peeling_plan(&sketch.peeling, sketch.tables, sketch.index, k);
+    p2pi_peeling_order(&sketch.peeling, sketch.tables, sketch.index, k);
     memset(sketch.cell, 0, cells * sizeof *sketch.cell);
     p2pi_peeling_add_integers(&sketch.peeling, sketch.value, sketch.cell);
     for (size_t i = 0; i < cells; i++) {
@@ -259,7 +259,7 @@ sum_is(const json_t *wanted, json_int_t unpeeled)
     for (size_t i = 0; i < d; i++)
         if (sketch.known[i])
             sketch.index[k++] = (uint32_t)i;
-    good = p2pi_peeling_plan(&sketch.peeling, sketch.tables, sketch.index, k) == (size_t)unpeeled;
+    good = p2pi_peeling_order(&sketch.peeling, sketch.tables, sketch.index, k) == (size_t)unpeeled;
     p2pi_peeling_take_integers(&sketch.peeling, sketch.sum, sketch.value);
     for (size_t i = 0; i < d; i++)
         good &= json_integer_value(json_array_get(wanted, i)) == (sketch.known[i] ? sketch.value[j++] : 0);
@@ -275,7 +275,7 @@ places_are(const json_t *place, const json_t *sign)
 
     for (size_t i = 0; i < n; i++)
         sketch.index[i] = (uint32_t)i;
-    p2pi_peeling_plan(&sketch.peeling, sketch.tables, sketch.index, n);
+    p2pi_peeling_order(&sketch.peeling, sketch.tables, sketch.index, n);
     for (size_t i = 0; i < P2PI_PEEL_TABLES * n; i++) {
         const json_t *at = json_array_get(json_array_get(place, i / P2PI_PEEL_TABLES), i % P2PI_PEEL_TABLES);
         const json_t *s = json_array_get(json_array_get(sign, i / P2PI_PEEL_TABLES), i % P2PI_PEEL_TABLES);

@@ -125,11 +125,11 @@ run_round(swarm *s, p2p_env env, const json_t *inputs)
     if (collective_round(s->c, s->nodes, x, env, y, NULL, look, s) != P2P_OK)
         s->why = p2p_last_error();
     for (size_t j = 0; j < s->nodes && s->why == NULL; j++) {
-        const p2pi_layout *plan = &p2pi_compressor_codec(s->c[j])->plan;
+        const p2pi_codec_info *info = &p2pi_compressor_codec(s->c[j])->info;
 
         compare(s, s->dim, s->y[j], json_object_get(s->record, "out"), "the result differs");
         if (s->kind->memory != NULL)
-            compare_memory(s, plan->state[0].value.data,
+            compare_memory(s, info->state[0].value.data,
                            json_array_get(json_object_get(s->record, s->kind->memory), j));
     }
 }

@@ -154,7 +154,7 @@ p2pi_all_reduce_open(p2pi_comm *comm, const char *spec, size_t stream, size_t di
     if (comm->channel == NULL || (st = open_channel(self, model.compressor)) == P2P_OK)
         st = open_transfer(self, model);
     *out = self->transfer;
-    return st == P2P_OK ? p2pi_comm_share_states(comm, *out, p2pi_compressor_codec(model.compressor)->plan.common)
+    return st == P2P_OK ? p2pi_comm_share_states(comm, *out, p2pi_compressor_codec(model.compressor)->info.common)
                         : st;
 }
 
@@ -175,7 +175,7 @@ replace_missing(const reduction *self, size_t summands, uint8_t *sum)
         return;
     if (phase->largest == 0)
         p2p_vec_scale(as_reals(self, sum), (double)g->nodes / (double)summands);
-    else if (!p2pi_compressor_codec(self->transfer->compressor)->plan.modular) {
+    else if (!p2pi_compressor_codec(self->transfer->compressor)->info.modular) {
         /* Half an integer is rounded up in every second round. */
         p2pi_segment_fill(phase, (uint32_t)((phase->largest / g->nodes * (g->nodes - summands) + g->round % 2) / 2),
                           self->scratch);

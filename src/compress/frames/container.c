@@ -9,13 +9,13 @@
 #include <string.h>
 
 void
-p2pi_container_plan(const p2pi_container *self, p2pi_layout *plan)
+p2pi_container_set_bounds(const p2pi_container *self, p2pi_codec_info *info)
 {
-    plan->bound = P2PI_BITS_SPARE;
-    plan->frame_extra = 0;
+    info->bound = P2PI_BITS_SPARE;
+    info->frame_extra = 0;
     for (size_t i = 0; i < self->count; i++) {
-        plan->bound += P2PI_VARINT_MAX + self->codec[i]->plan.bound;
-        plan->frame_extra += P2PI_VARINT_MAX + p2pi_codec_frame_extra(self->codec[i]);
+        info->bound += P2PI_VARINT_MAX + self->codec[i]->info.bound;
+        info->frame_extra += P2PI_VARINT_MAX + p2pi_codec_frame_extra(self->codec[i]);
     }
 }
 

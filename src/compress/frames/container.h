@@ -18,8 +18,8 @@ typedef struct {
     p2p_vec part, rest; /* scratch of p2pi_container_encode_errors */
 } p2pi_container;
 
-/** Fill the plan's bounds of a message and of its frame. */
-void p2pi_container_plan(const p2pi_container *self, p2pi_layout *plan);
+/** Set the bounds of a message and of its frame. */
+void p2pi_container_set_bounds(const p2pi_container *self, p2pi_codec_info *info);
 
 /** Encode x by codec i to `at`, behind the message of the one before; *end is behind it. */
 p2p_status p2pi_container_encode(const p2pi_container *self, size_t i, p2p_view x, const p2p_env *env, uint8_t *at,

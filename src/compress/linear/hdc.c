@@ -123,7 +123,7 @@ static const p2pi_projection_vt superpose = { .project = hdc_project,
                                               .project_entries = hdc_project_entries };
 
 static p2p_status
-hdc_plan(p2pi_codec *c, p2pi_arena *arena)
+hdc_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const hdc_param *o = c->part[0].param;
     const size_t d = c->shape.dim, rows = (size_t)o->rows < d ? (size_t)o->rows : d;
@@ -141,10 +141,10 @@ hdc_plan(p2pi_codec *c, p2pi_arena *arena)
                                       .params = 3,
                                       .param = { (uint32_t)rows, (uint32_t)w->ratio, (uint32_t)o->keys },
                                       .count = ((rows - 1) / w->ratio + 1) * w->cols };
-    p2pi_unbiased(&c->plan.constants, (double)w->ratio - 1);
+    p2pi_unbiased(&c->info.constants, (double)w->ratio - 1);
     if (w->shared)
-        c->plan.constants.traits |= P2P_SHARED | P2P_LINEAR;
-    p2pi_projection_plan(c, arena);
+        c->info.constants.traits |= P2P_SHARED | P2P_LINEAR;
+    p2pi_projection_open(c, arena);
     return P2P_OK;
 }
 
@@ -163,6 +163,6 @@ const p2pi_compressor_vt p2pi_compressor_hdc = {
                sizeof(hdc_param) },
     .family = 73,
     .scheme = &p2pi_projection_scheme,
-    .plan = hdc_plan,
+    .open = hdc_open,
     .work = sizeof(superposition),
 };

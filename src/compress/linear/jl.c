@@ -124,7 +124,7 @@ static const p2pi_projection_vt transforms[] = {
 };
 
 static p2p_status
-jl_plan(p2pi_codec *c, p2pi_arena *arena)
+jl_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const jl_param *o = c->part[0].param;
     size_t d = c->shape.dim, n = p2pi_power_of_two(d), m = (size_t)o->m;
@@ -139,9 +139,9 @@ jl_plan(p2pi_codec *c, p2pi_arena *arena)
                                       .count = m };
     w->row = p2pi_arena_array(arena, n, sizeof *w->row);
     w->kept = p2pi_arena_array(arena, m, sizeof *w->kept);
-    c->plan.constants.traits = P2P_UNBIASED | P2P_LINEAR | P2P_SHARED | P2P_RANDOM;
-    c->plan.constants.omega = o->kind == RADEMACHER ? ((double)d - 1) / (double)m : (double)n / (double)m - 1;
-    p2pi_projection_plan(c, arena);
+    c->info.constants.traits = P2P_UNBIASED | P2P_LINEAR | P2P_SHARED | P2P_RANDOM;
+    c->info.constants.omega = o->kind == RADEMACHER ? ((double)d - 1) / (double)m : (double)n / (double)m - 1;
+    p2pi_projection_open(c, arena);
     return o->kind == SRHT ? p2pi_subset_open(&w->subset, n, m, arena) : P2P_OK;
 }
 
@@ -156,6 +156,6 @@ const p2pi_compressor_vt p2pi_compressor_jl = {
     .entry = { "jl", "random projection to m reals", "Johnson, Lindenstrauss 1984", jl_options, sizeof(jl_param) },
     .family = 51,
     .scheme = &p2pi_projection_scheme,
-    .plan = jl_plan,
+    .open = jl_open,
     .work = sizeof(transform),
 };

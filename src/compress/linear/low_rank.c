@@ -39,7 +39,7 @@ take_memory(p2pi_low_rank *self, const p2pi_codec *c, p2pi_arena *arena)
 }
 
 p2pi_low_rank *
-p2pi_low_rank_plan(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
+p2pi_low_rank_open(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
 {
     const p2pi_low_rank_param *o = c->part[0].param;
     p2pi_low_rank *self = c->work;
@@ -60,8 +60,8 @@ p2pi_low_rank_plan(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
     factors = p2pi_reals_frame_bytes(&self->factors);
     dense = p2pi_reals_frame_bytes(&self->dense);
     self->whole = self->factors.count >= d;
-    c->plan.bound = (factors > dense ? factors : dense) + P2PI_BITS_SPARE;
-    c->plan.constants.traits = P2P_STATEFUL | (self->memory == P2PI_MEMORY_NONE ? P2P_ADAPTIVE : 0);
+    c->info.bound = (factors > dense ? factors : dense) + P2PI_BITS_SPARE;
+    c->info.constants.traits = P2P_STATEFUL | (self->memory == P2PI_MEMORY_NONE ? P2P_ADAPTIVE : 0);
     take_memory(self, c, arena);
     if (self->memory != P2PI_MEMORY_NONE)
         p2pi_keep_state(c, "e", self->v);

@@ -68,8 +68,8 @@ typedef struct {
     int64_t rank, rows, memory, vt;
 } p2pi_low_rank_param;
 
-/** Sizes, frames, scratch and the memory; the member's plan sets tau and adds its state. */
-p2pi_low_rank *p2pi_low_rank_plan(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt);
+/** Sizes, frames, scratch and the memory. The member's `open` sets tau and adds its state. */
+p2pi_low_rank *p2pi_low_rank_open(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt);
 
 p2p_status p2pi_low_rank_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len);
 p2p_status p2pi_low_rank_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len,

@@ -22,8 +22,8 @@ low_rank_stages(p2pi_codec *c, const p2p_env *env)
     if (real != p2pi_real_of(c->shape.type))
         return;
     for (size_t i = 0; (count = count_of(self, env, i)) > 0; i++) {
-        c->plan.stage[i] = (p2pi_stage){ P2PI_REDUCE_SUM, count, 0, count * p2pi_real_bytes(real) };
-        c->plan.stages = i + 1;
+        c->info.stage[i] = (p2pi_stage){ P2PI_REDUCE_SUM, count, 0, count * p2pi_real_bytes(real) };
+        c->info.stages = i + 1;
     }
 }
 
@@ -33,14 +33,14 @@ low_rank_blocks(const p2pi_codec *c, size_t stage)
 {
     const p2pi_low_rank *self = c->work;
 
-    return c->plan.stage[stage].count < self->shape.dim ? self->rank : 1;
+    return c->info.stage[stage].count < self->shape.dim ? self->rank : 1;
 }
 
 static p2p_status
 low_rank_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
 {
     p2pi_low_rank *self = c->work;
-    const size_t count = c->plan.stage[stage].count;
+    const size_t count = c->info.stage[stage].count;
     p2p_status st;
 
     if (stage == 0 && (st = p2pi_low_rank_take(self, x, env)) != P2P_OK)
@@ -48,7 +48,7 @@ low_rank_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8
     if (p2pi_low_rank_is_whole(self, env))
         return p2pi_reals_stage_write(c->real, p2p_view_of(self->v), buf);
     self->vt->emit(self, env, stage, self->reals);
-    if (stage + 1 == c->plan.stages)
+    if (stage + 1 == c->info.stages)
         memcpy(self->mine, self->reals, count * sizeof *self->mine);
     return p2pi_reals_stage_write(c->real, (p2p_view){ self->reals, count, P2P_F64 }, buf);
 }
@@ -57,7 +57,7 @@ static p2p_status
 low_rank_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
 {
     p2pi_low_rank *self = c->work;
-    const size_t count = c->plan.stage[stage].count;
+    const size_t count = c->info.stage[stage].count;
     const int whole = p2pi_low_rank_is_whole(self, env);
     const p2p_vec mean = whole ? self->v : (p2p_vec){ self->reals, count, P2P_F64 };
     const p2p_status st = p2pi_reals_stage_mean(c->real, c->shape, buf, mean);

@@ -38,18 +38,18 @@ best_factors(p2pi_low_rank *self, const p2p_env *env)
 static const p2pi_low_rank_vt best = { .factor = best_factors };
 
 static p2p_status
-lowrank_plan(p2pi_codec *c, p2pi_arena *arena)
+lowrank_open(p2pi_codec *c, p2pi_arena *arena)
 {
-    p2pi_low_rank *self = p2pi_low_rank_plan(c, arena, &best);
+    p2pi_low_rank *self = p2pi_low_rank_open(c, arena, &best);
     const size_t least = self->rows < self->cols ? self->rows : self->cols;
 
     /* No memory: an approximation of each vector by itself. */
     self->memory = P2PI_MEMORY_NONE;
     self->whole = 0;
-    c->plan.states = 0;
-    c->plan.constants.traits = P2P_CONTRACTIVE; /* and not stateful */
-    c->plan.constants.delta = (double)self->rank / (double)least;
-    c->plan.constants.bits_nominal =
+    c->info.states = 0;
+    c->info.constants.traits = P2P_CONTRACTIVE; /* and not stateful */
+    c->info.constants.delta = (double)self->rank / (double)least;
+    c->info.constants.bits_nominal =
         (double)self->factors.count * 8 * (double)p2pi_real_bytes(self->factors.head.real);
     return p2pi_svd_open(&self->svd, self, arena);
 }
@@ -153,11 +153,11 @@ take_greedy(greedy *g, const p2pi_low_rank *self, p2pi_arena *arena)
 }
 
 static p2p_status
-greedylore_plan(p2pi_codec *c, p2pi_arena *arena)
+greedylore_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const lowrank_param *o = c->part[0].param;
     greedy *g = c->work;
-    p2pi_low_rank *self = p2pi_low_rank_plan(c, arena, &greedily);
+    p2pi_low_rank *self = p2pi_low_rank_open(c, arena, &greedily);
     p2p_status st = take_greedy(g, self, arena);
 
     if (st != P2P_OK)
@@ -194,7 +194,7 @@ const p2pi_compressor_vt p2pi_compressor_lowrank = {
                sizeof(lowrank_param) },
     .family = 43,
     .scheme = &lowrank_scheme,
-    .plan = lowrank_plan,
+    .open = lowrank_open,
     .work = sizeof(p2pi_low_rank),
 };
 
@@ -203,6 +203,6 @@ const p2pi_compressor_vt p2pi_compressor_greedylore = {
                sizeof(lowrank_param) },
     .family = 42,
     .scheme = &p2pi_low_rank_scheme,
-    .plan = greedylore_plan,
+    .open = greedylore_open,
     .work = sizeof(greedy),
 };

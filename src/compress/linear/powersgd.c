@@ -111,9 +111,9 @@ static const p2pi_low_rank_vt alternating = {
 };
 
 static p2pi_low_rank *
-plan_with(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
+open_with(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
 {
-    p2pi_low_rank *self = p2pi_low_rank_plan(c, arena, vt);
+    p2pi_low_rank *self = p2pi_low_rank_open(c, arena, vt);
 
     p2pi_keep_common(c, "Q", (p2p_vec){ self->q, self->cols * self->rank, P2P_F64 });
     p2pi_keep_common(c, "begun", (p2p_vec){ &self->begun, 1, P2P_F64 });
@@ -121,19 +121,19 @@ plan_with(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
 }
 
 static p2p_status
-powersgd_plan(p2pi_codec *c, p2pi_arena *arena)
+powersgd_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const powersgd_param *o = c->part[0].param;
-    p2pi_low_rank *self = plan_with(c, arena, &power);
+    p2pi_low_rank *self = open_with(c, arena, &power);
 
     self->tau = (size_t)o->tau; /* only powersgd+ has this option */
     return self->tau > 0 ? p2pi_svd_open(&self->svd, self, arena) : P2P_OK;
 }
 
 static p2p_status
-acpsgd_plan(p2pi_codec *c, p2pi_arena *arena)
+acpsgd_open(p2pi_codec *c, p2pi_arena *arena)
 {
-    p2pi_low_rank *self = plan_with(c, arena, &alternating);
+    p2pi_low_rank *self = open_with(c, arena, &alternating);
 
     p2pi_keep_common(c, "P", (p2p_vec){ self->p, self->rows * self->rank, P2P_F64 });
     return P2P_OK;
@@ -170,7 +170,7 @@ const p2pi_compressor_vt p2pi_compressor_powersgd = {
                sizeof(powersgd_param) },
     .family = 40,
     .scheme = &p2pi_low_rank_scheme,
-    .plan = powersgd_plan,
+    .open = powersgd_open,
     .work = sizeof(p2pi_low_rank),
 };
 
@@ -179,7 +179,7 @@ const p2pi_compressor_vt p2pi_compressor_powersgd_plus = {
                powersgd_plus_options, sizeof(powersgd_param) },
     .family = 40,
     .scheme = &p2pi_low_rank_scheme,
-    .plan = powersgd_plan,
+    .open = powersgd_open,
     .work = sizeof(p2pi_low_rank),
 };
 
@@ -188,6 +188,6 @@ const p2pi_compressor_vt p2pi_compressor_acpsgd = {
                sizeof(powersgd_param) },
     .family = 41,
     .scheme = &p2pi_low_rank_scheme,
-    .plan = acpsgd_plan,
+    .open = acpsgd_open,
     .work = sizeof(p2pi_low_rank),
 };

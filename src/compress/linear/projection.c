@@ -34,28 +34,28 @@ rounded_omega(double omega, double unit)
 }
 
 void
-p2pi_projection_plan(p2pi_codec *c, p2pi_arena *arena)
+p2pi_projection_open(p2pi_codec *c, p2pi_arena *arena)
 {
     p2pi_projection *self = c->work;
     p2pi_reals_frame *f = &self->frame;
-    p2p_compressor_constants *k = &c->plan.constants;
+    p2p_compressor_constants *k = &c->info.constants;
 
     self->shape = c->shape;
     self->comp = c->comp;
     p2pi_arena_scratch(arena, &self->x, c->shape.dim, sizeof *self->x);
     p2pi_arena_scratch(arena, &self->reals, f->count, sizeof *self->reals);
     p2pi_scratch_vector(c, arena, &self->value);
-    c->plan.bound = p2pi_reals_frame_bytes(f) + P2PI_BITS_SPARE;
+    c->info.bound = p2pi_reals_frame_bytes(f) + P2PI_BITS_SPARE;
     if (c->real != p2pi_real_of(c->shape.type))
         k->omega = rounded_omega(k->omega, p2pi_real_unit(c->real));
     k->bits_nominal = (double)f->count * 8 * (double)p2pi_real_bytes(c->real);
-    c->plan.moment = k->traits & P2P_UNBIASED ? 1 + k->omega : NAN;
-    c->plan.gain = k->traits & P2P_UNBIASED ? 1 : NAN;
+    c->info.moment = k->traits & P2P_UNBIASED ? 1 + k->omega : NAN;
+    c->info.gain = k->traits & P2P_UNBIASED ? 1 : NAN;
     if (c->real != p2pi_real_of(c->shape.type) || !(k->traits & P2P_SHARED))
         return;
-    c->plan.stage[0] = sum_of(self, 0);
+    c->info.stage[0] = sum_of(self, 0);
     if (self->late > 0)
-        c->plan.stage[c->plan.stages++] = sum_of(self, 1);
+        c->info.stage[c->info.stages++] = sum_of(self, 1);
 }
 
 static p2p_vec

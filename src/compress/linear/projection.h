@@ -25,7 +25,7 @@ typedef struct {
     void (*project_entries)(p2pi_projection *self, const p2p_env *env, p2p_view x, double *out);
 } p2pi_projection_vt;
 
-/** The first member of a codec's work. The plan fills vt, late and the frame, and then calls p2pi_projection_plan. */
+/** The first member of a codec's work. Its `open` fills vt, late and the frame, and then calls p2pi_projection_open. */
 struct p2pi_projection {
     const p2pi_projection_vt *vt;
     p2p_shape shape;
@@ -36,8 +36,8 @@ struct p2pi_projection {
     p2p_vec value;
 };
 
-/** Complete the plan. Only maps with the trait P2P_SHARED get collective stages. */
-void p2pi_projection_plan(p2pi_codec *c, p2pi_arena *arena);
+/** Complete c->info. Only maps with the trait P2P_SHARED get collective stages. */
+void p2pi_projection_open(p2pi_codec *c, p2pi_arena *arena);
 
 extern const p2pi_scheme p2pi_projection_scheme;
 

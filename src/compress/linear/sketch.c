@@ -218,12 +218,12 @@ keep_cells(p2pi_codec *c, sketch *w, double momentum, p2pi_arena *arena)
     w->taken = p2pi_arena_array(arena, cells, sizeof *w->taken);
     p2pi_keep_common(c, "U", (p2p_vec){ w->u, cells, P2P_F64 });
     p2pi_keep_common(c, "A", (p2p_vec){ w->a, cells, P2P_F64 });
-    c->plan.constants.traits = P2P_SHARED | P2P_STATEFUL;
-    c->plan.constants.omega = NAN;
+    c->info.constants.traits = P2P_SHARED | P2P_STATEFUL;
+    c->info.constants.omega = NAN;
 }
 
 static p2p_status
-sketch_plan(p2pi_codec *c, p2pi_arena *arena)
+sketch_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const sketch_param *o = c->part[0].param;
     size_t d = c->shape.dim;
@@ -245,15 +245,15 @@ sketch_plan(p2pi_codec *c, p2pi_arena *arena)
     w->hash = p2pi_arena_array(arena, w->rows * d, sizeof *w->hash);
     p2pi_arena_scratch(arena, &w->estimate, d, sizeof *w->estimate);
     p2pi_arena_scratch(arena, &w->index, d, sizeof *w->index);
-    c->plan.constants.traits = P2P_SHARED;
+    c->info.constants.traits = P2P_SHARED;
     w->redrawn = w->k == 0 && !o->memory;
     if (w->k == 0) {
-        c->plan.constants.traits |= P2P_UNBIASED | P2P_LINEAR | P2P_RANDOM;
-        c->plan.constants.omega = ((double)d - 1) / (double)(w->rows * w->cols);
+        c->info.constants.traits |= P2P_UNBIASED | P2P_LINEAR | P2P_RANDOM;
+        c->info.constants.omega = ((double)d - 1) / (double)(w->rows * w->cols);
     }
     if (o->memory)
         keep_cells(c, w, o->momentum, arena);
-    p2pi_projection_plan(c, arena);
+    p2pi_projection_open(c, arena);
     return w->k > 0 ? p2pi_top_open(&w->top, d, arena) : P2P_OK;
 }
 
@@ -276,6 +276,6 @@ const p2pi_compressor_vt p2pi_compressor_sketch = {
                sizeof(sketch_param) },
     .family = 50,
     .scheme = &p2pi_projection_scheme,
-    .plan = sketch_plan,
+    .open = sketch_open,
     .work = sizeof(sketch),
 };

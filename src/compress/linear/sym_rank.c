@@ -117,7 +117,7 @@ take_memory(spectrum *self, p2pi_arena *arena)
 }
 
 static p2p_status
-sym_rank_plan(p2pi_codec *c, p2pi_arena *arena)
+sym_rank_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const sym_rank_param *o = c->part[0].param;
     spectrum *self = c->work;
@@ -128,10 +128,10 @@ sym_rank_plan(p2pi_codec *c, p2pi_arena *arena)
                                       .params = 1,
                                       .param = { (uint32_t)self->rank },
                                       .count = self->rank * (self->side + 1) };
-    c->plan.bound = p2pi_reals_frame_bytes(&self->frame);
+    c->info.bound = p2pi_reals_frame_bytes(&self->frame);
     self->clean = p2pi_take_vector(c, arena);
-    p2pi_contractive(&c->plan.constants, (double)self->rank / (double)self->side);
-    c->plan.constants.bits_nominal = 8 * (double)p2pi_real_bytes(self->frame.head.real) * (double)self->frame.count;
+    p2pi_contractive(&c->info.constants, (double)self->rank / (double)self->side);
+    c->info.constants.bits_nominal = 8 * (double)p2pi_real_bytes(self->frame.head.real) * (double)self->frame.count;
     return take_memory(self, arena);
 }
 
@@ -148,6 +148,6 @@ const p2pi_compressor_vt p2pi_compressor_sym_rank = {
                sizeof(sym_rank_param) },
     .family = 44,
     .scheme = &sym_rank_scheme,
-    .plan = sym_rank_plan,
+    .open = sym_rank_open,
     .work = sizeof(spectrum),
 };

@@ -63,7 +63,7 @@ round_constants(p2p_compressor_constants *k, p2pi_real real, p2p_dtype type)
 
 /* Unbiased parts multiply second moments; a quantiser behind a sparsifier only touches the energy that was kept. */
 static p2p_compressor_constants
-combined_constants(const p2p_compressor_constants *a, const p2p_compressor_constants *b, p2pi_layout *plan)
+combined_constants(const p2p_compressor_constants *a, const p2p_compressor_constants *b, p2pi_codec_info *info)
 {
     p2p_compressor_constants k = P2PI_NO_CONSTANTS;
 
@@ -77,8 +77,8 @@ combined_constants(const p2p_compressor_constants *a, const p2p_compressor_const
         k.traits |= P2P_CONTRACTIVE;
         k.delta = a->delta * b->delta;
     } else if ((a->traits & P2P_CONTRACTIVE) && (b->traits & P2P_UNBIASED)) {
-        plan->moment = 1 + b->omega;
-        plan->gain = a->delta;
+        info->moment = 1 + b->omega;
+        info->gain = a->delta;
         k.bias = a->traits & P2P_RANDOM ? a->bias : sqrt(1 - a->delta);
         k.variance = (a->traits & P2P_RANDOM ? a->variance : 0) + b->omega;
         if (b->omega < 1) {
@@ -94,19 +94,19 @@ fill_constants(p2pi_pipeline_work *p, p2pi_codec *c)
 {
     p2p_compressor_constants k;
 
-    c->plan.moment = c->plan.gain = NAN;
+    c->info.moment = c->info.gain = NAN;
     if (p->s != NULL && p->q != NULL)
-        k = combined_constants(&p->s->constants, &p->q->constants, &c->plan);
+        k = combined_constants(&p->s->constants, &p->q->constants, &c->info);
     else if (p->s != NULL) {
         k = p->s->constants;
         round_constants(&k, p->s->real, c->shape.type);
     } else
         k = p->q->constants;
     if (k.traits & P2P_UNBIASED) {
-        c->plan.moment = 1 + k.omega;
-        c->plan.gain = 1;
+        c->info.moment = 1 + k.omega;
+        c->info.gain = 1;
     }
-    c->plan.constants = k;
+    c->info.constants = k;
 }
 
 /* ---- bits as papers count them */
@@ -177,7 +177,7 @@ has_fixed_layout(const p2pi_pipeline_work *p)
 
 /* The last part reads its shared options from `last`. */
 static p2p_status
-plan_parts(p2pi_codec *c, const p2pi_choice *last, p2pi_arena *arena)
+open_parts(p2pi_codec *c, const p2pi_choice *last, p2pi_arena *arena)
 {
     const p2pi_choice *first = c->part[1].member != NULL ? &c->part[0] : last;
     p2pi_pipeline_work *p = p2pi_arena_take(arena, sizeof *p);
@@ -202,17 +202,17 @@ plan_parts(p2pi_codec *c, const p2pi_choice *last, p2pi_arena *arena)
     take_scratch(p, c, arena);
     fill_constants(p, c);
     for (size_t i = 0; p->s != NULL && i < p->s->states; i++)
-        c->plan.state[c->plan.states++] = p->s->state[i];
-    c->plan.constants.bits_nominal = p->s != NULL && p->s->least != p->s->most ? NAN : nominal_bits(p, c, p->most, 0);
-    c->plan.bound = message_bound(p, c);
-    p2pi_pipeline_plan_stages(c);
+        c->info.state[c->info.states++] = p->s->state[i];
+    c->info.constants.bits_nominal = p->s != NULL && p->s->least != p->s->most ? NAN : nominal_bits(p, c, p->most, 0);
+    c->info.bound = message_bound(p, c);
+    p2pi_pipeline_set_stages(c);
     return P2P_OK;
 }
 
 p2p_status
-p2pi_pipeline_plan(p2pi_codec *c, p2pi_arena *arena)
+p2pi_pipeline_open(p2pi_codec *c, p2pi_arena *arena)
 {
-    return plan_parts(c, &c->part[c->part[1].member != NULL], arena);
+    return open_parts(c, &c->part[c->part[1].member != NULL], arena);
 }
 
 p2p_status
@@ -229,8 +229,8 @@ p2pi_private_pipeline(p2pi_codec *c, p2pi_arena *arena, const p2pi_compressor_vt
     inner->comp = c->comp;
     inner->part[0] = (p2pi_choice){ picks, c->work };
     inner->part[1] = (p2pi_choice){ codes, c->work };
-    st = plan_parts(inner, &c->part[0], arena);
-    p2pi_inherit_plan(c);
+    st = open_parts(inner, &c->part[0], arena);
+    p2pi_inherit_info(c);
     return st;
 }
 

@@ -6,11 +6,11 @@
 
 extern const p2pi_scheme p2pi_pipeline;
 
-/** Open the pipeline of the codec's parts, as `plan` in compressor_table.h. */
-p2p_status p2pi_pipeline_plan(p2pi_codec *c, p2pi_arena *arena);
+/** Open the pipeline of the codec's parts, as `open` in compressor_table.h. */
+p2p_status p2pi_pipeline_open(p2pi_codec *c, p2pi_arena *arena);
 
 /**
- * Open a pipeline of private parts as the operand of a scheme, and inherit its plan. One part may be NULL. The
+ * Open a pipeline of private parts as the operand of a scheme, and inherit its info. One part may be NULL. The
  * parameter of both is the scheme's work. The scheme's options vt, code and dither apply to the last part.
  */
 p2p_status p2pi_private_pipeline(p2pi_codec *c, p2pi_arena *arena, const p2pi_compressor_vt *picks,
@@ -98,7 +98,7 @@ int p2pi_sparse_form_hopeless(size_t dim, const p2pi_symbol_counts *counts, cons
                               p2pi_symbol_counts *sparse, p2pi_value_code *code);
 
 /** Stages of collective execution for linear and additive compressors, else P2PI_REDUCE_NONE. */
-void p2pi_pipeline_plan_stages(p2pi_codec *c);
+void p2pi_pipeline_set_stages(p2pi_codec *c);
 
 /* pipeline_encode.c, pipeline_decode.c, pipeline_frame.c, pipeline_collective.c: the scheme's functions. */
 p2p_status p2pi_pipeline_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len);

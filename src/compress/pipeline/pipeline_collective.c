@@ -10,13 +10,13 @@
 #include <string.h>
 
 void
-p2pi_pipeline_plan_stages(p2pi_codec *c)
+p2pi_pipeline_set_stages(p2pi_codec *c)
 {
     const p2pi_pipeline_work *p = c->work;
-    p2pi_stage *s = &c->plan.stage[0];
+    p2pi_stage *s = &c->info.stage[0];
     uint64_t largest = p->q != NULL ? (uint64_t)p->q->largest * c->shape.nodes : 0;
 
-    c->plan.stages = 1;
+    c->info.stages = 1;
     /* A support for one vector alone or of any size, symbols that are not one a value, a narrow wire format, fields
      * beyond 32 bits: messages only. */
     if (!p->fixed_layout || (p->q != NULL && p->q->vt->restore != NULL) ||
@@ -67,7 +67,7 @@ p2pi_pipeline_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, 
         return st;
     if (p->q != NULL) {
         p2pi_pipeline_quantise(p, &m);
-        pack_symbols(p, &c->plan.stage[stage], buf);
+        pack_symbols(p, &c->info.stage[stage], buf);
     } else
         p2pi_reals_store(p->real, m.values, buf);
     p->given = x;
@@ -78,7 +78,7 @@ p2p_status
 p2pi_pipeline_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
 {
     p2pi_pipeline_work *p = c->work;
-    const p2pi_stage *s = &c->plan.stage[stage];
+    const p2pi_stage *s = &c->info.stage[stage];
     p2p_status st = P2P_OK;
     size_t bad;
 
@@ -96,7 +96,7 @@ static void
 mean_values(const p2pi_codec *c, size_t at, p2p_vec v)
 {
     const p2pi_pipeline_work *p = c->work;
-    const p2pi_stage *s = &c->plan.stage[0];
+    const p2pi_stage *s = &c->info.stage[0];
     const double nodes = (double)c->shape.nodes;
     uint32_t sum[P2PI_CHUNK];
     double offset, step;

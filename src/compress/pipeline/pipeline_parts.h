@@ -6,7 +6,7 @@
  * lossless coding, frames, checks, adding to a vector) is the pipeline's work: pipeline.c.
  *
  * The pipeline also reads the options vt, index, code and dither of a part before it calls `open`. Memory and
- * constants are handled as for `plan` in compressor_table.h.
+ * constants are handled as for `open` in compressor_table.h.
  */
 #ifndef P2PI_PIPELINE_PARTS_H
 #define P2PI_PIPELINE_PARTS_H

@@ -157,7 +157,7 @@ read_levels(p2pi_max_norm *w, const char *text)
 }
 
 static p2p_status
-max_norm_plan(p2pi_codec *c, p2pi_arena *arena)
+max_norm_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const p2pi_max_norm_param *o = c->part[0].param;
     const p2pi_compressor_vt *codes = o->level > 0 ? &single_codes : &multi_codes;
@@ -221,7 +221,7 @@ const p2pi_compressor_vt p2pi_compressor_maxnorm = {
                "Vineeth S, 2021", max_norm_options, sizeof(p2pi_max_norm_param) },
     .family = 30,
     .scheme = &max_norm_scheme,
-    .plan = max_norm_plan,
+    .open = max_norm_open,
     .work = sizeof(p2pi_max_norm),
 };
 
@@ -230,6 +230,6 @@ const p2pi_compressor_vt p2pi_compressor_multiscale = {
                sizeof(p2pi_max_norm_param) },
     .family = 31,
     .scheme = &max_norm_scheme,
-    .plan = max_norm_plan,
+    .open = max_norm_open,
     .work = sizeof(p2pi_max_norm),
 };

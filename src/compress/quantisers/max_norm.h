@@ -39,7 +39,7 @@ void p2pi_max_norm_quantise(const p2pi_max_norm *w, const p2p_env *env, double n
 void p2pi_max_norm_mean(const p2pi_max_norm *w, double norm, size_t nodes, const uint32_t *scale, const uint32_t *sum,
                         p2p_vec y);
 
-/* max_norm_collective.c: stages of the plan, and the scheme's functions. */
+/* max_norm_collective.c: the collective stages, and the scheme's functions. */
 void p2pi_max_norm_stages(p2pi_codec *c, const p2pi_max_norm *w);
 p2p_status p2pi_max_norm_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);
 p2p_status p2pi_max_norm_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf);

@@ -12,14 +12,14 @@ void
 p2pi_max_norm_stages(p2pi_codec *c, const p2pi_max_norm *w)
 {
     const uint64_t largest = 2 * (uint64_t)w->level[0] * c->shape.nodes;
-    p2pi_stage *stage = c->plan.stage;
+    p2pi_stage *stage = c->info.stage;
 
     if (largest > UINT32_MAX)
         return;
     stage[0] = (p2pi_stage){ P2PI_REDUCE_MAX, 1, 0, p2p_dtype_size(c->shape.type) };
     if (w->count > 1)
-        stage[c->plan.stages++] = p2pi_fields_stage(P2PI_REDUCE_MIN, w->y.dim, (uint32_t)w->count - 1);
-    stage[c->plan.stages++] = p2pi_fields_stage(P2PI_REDUCE_SUM, w->y.dim, (uint32_t)largest);
+        stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_MIN, w->y.dim, (uint32_t)w->count - 1);
+    stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_SUM, w->y.dim, (uint32_t)largest);
 }
 
 static p2p_status
@@ -96,10 +96,10 @@ p2pi_max_norm_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, 
 
     if (stage == 0)
         return emit_norm(c, x, env, buf);
-    if (stage + 1 < c->plan.stages)
-        emit_scales(w, &c->plan.stage[stage], buf);
+    if (stage + 1 < c->info.stages)
+        emit_scales(w, &c->info.stage[stage], buf);
     else
-        emit_codes(w, &c->plan.stage[stage], env, buf);
+        emit_codes(w, &c->info.stage[stage], env, buf);
     return P2P_OK;
 }
 
@@ -140,12 +140,12 @@ p2p_status
 p2pi_max_norm_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
 {
     p2pi_max_norm *w = c->work;
-    const p2pi_stage *s = &c->plan.stage[stage];
+    const p2pi_stage *s = &c->info.stage[stage];
 
     (void)env;
     if (stage == 0)
         return absorb_norm(w, c->shape.type, buf);
-    if (stage + 1 < c->plan.stages)
+    if (stage + 1 < c->info.stages)
         return absorb_scales(w, s, buf);
     w->sums = buf;
     return p2pi_fields_check(s, buf, "an integer");
@@ -167,7 +167,7 @@ p2pi_max_norm_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec resid
         n = p2pi_chunk_length(w->y.dim, at);
         p2p_vec v = p2pi_chunk_vec(&chunk, n, y.type);
 
-        p2pi_fields_get(&c->plan.stage[c->plan.stages - 1], at, n, w->sums, field);
+        p2pi_fields_get(&c->info.stage[c->info.stages - 1], at, n, w->sums, field);
         p2pi_max_norm_mean(w, w->norm, c->shape.nodes, load_scales(w, at, n, scale), field,
                            p->s != NULL ? v : p2pi_subvector(y, at, n));
         if (p->s != NULL)

@@ -213,7 +213,7 @@ most_bytes(const p2pi_codec *c)
 }
 
 static p2p_status
-steps_plan(p2pi_codec *c, p2pi_arena *arena)
+steps_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const p2pi_steps_param *o = c->part[0].param;
     const size_t d = c->shape.dim;
@@ -228,9 +228,9 @@ steps_plan(p2pi_codec *c, p2pi_arena *arena)
     p2pi_scratch_vector(c, arena, &self->value);
     if (self->h == NULL)
         return P2P_ENOMEM;
-    c->plan.bound = most_bytes(c) + P2PI_BITS_SPARE;
-    p2pi_unbiased(&c->plan.constants, p2pi_steps_of(o, d, NULL, self->h).omega);
-    c->plan.constants.bits_nominal = (double)message_bits(c);
+    c->info.bound = most_bytes(c) + P2PI_BITS_SPARE;
+    p2pi_unbiased(&c->info.constants, p2pi_steps_of(o, d, NULL, self->h).omega);
+    c->info.constants.bits_nominal = (double)message_bits(c);
     return P2P_OK;
 }
 
@@ -253,6 +253,6 @@ const p2pi_compressor_vt p2pi_compressor_steps = {
                sizeof(p2pi_steps_param) },
     .family = FAMILY,
     .scheme = &steps_scheme,
-    .plan = steps_plan,
+    .open = steps_open,
     .work = sizeof(stepping),
 };

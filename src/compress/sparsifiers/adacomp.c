@@ -80,7 +80,7 @@ static const p2pi_compressor_vt signs = { .entry = { .name = "adacomp" }, .quant
 /* ---- the scheme */
 
 static p2p_status
-adacomp_plan(p2pi_codec *c, p2pi_arena *arena)
+adacomp_open(p2pi_codec *c, p2pi_arena *arena)
 {
     binning *w = c->work;
     p2p_status st;
@@ -117,6 +117,6 @@ const p2pi_compressor_vt p2pi_compressor_adacomp = {
                sizeof(adacomp_param) },
     .family = 13,
     .scheme = &adacomp_scheme,
-    .plan = adacomp_plan,
+    .open = adacomp_open,
     .work = sizeof(binning),
 };

@@ -74,20 +74,20 @@ clt_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *
 
 /* A narrow wire format has no sums. */
 static void
-plan_stages(p2pi_codec *c, const leading *w)
+set_stages(p2pi_codec *c, const leading *w)
 {
     const size_t support = P2PI_FRAME_HEAD + 3 * P2PI_VARINT_MAX +
                            p2pi_index_bound(w->k, c->shape.dim, P2PI_INDEX_AUTO) + P2PI_BITS_SPARE;
 
     if (c->real != p2pi_real_of(c->shape.type))
         return;
-    c->plan.stages = 2;
-    c->plan.stage[0] = (p2pi_stage){ P2PI_REDUCE_BCAST, 1, 0, support };
-    c->plan.stage[1] = (p2pi_stage){ P2PI_REDUCE_SUM, w->k, 0, w->k * p2pi_real_bytes(c->real) };
+    c->info.stages = 2;
+    c->info.stage[0] = (p2pi_stage){ P2PI_REDUCE_BCAST, 1, 0, support };
+    c->info.stage[1] = (p2pi_stage){ P2PI_REDUCE_SUM, w->k, 0, w->k * p2pi_real_bytes(c->real) };
 }
 
 static p2p_status
-clt_plan(p2pi_codec *c, p2pi_arena *arena)
+clt_open(p2pi_codec *c, p2pi_arena *arena)
 {
     leading *w = c->work;
     p2p_status st;
@@ -101,7 +101,7 @@ clt_plan(p2pi_codec *c, p2pi_arena *arena)
         (st = p2pi_private_pipeline(c, arena, &leader, NULL)) != P2P_OK)
         return st;
     p2pi_error_memory_open(&w->m, c, "m", arena);
-    plan_stages(c, w);
+    set_stages(c, w);
     return P2P_OK;
 }
 
@@ -128,7 +128,7 @@ static p2p_status
 read_support(const p2pi_codec *c, leading *w, const uint8_t *buf)
 {
     const p2pi_frame_head head = p2pi_codec_head(c, P2PI_FLAG_SPARSE);
-    const size_t most = c->plan.stage[0].bytes, len = p2pi_frame_head_length(buf);
+    const size_t most = c->info.stage[0].bytes, len = p2pi_frame_head_length(buf);
     const uint8_t *at = buf + P2PI_FRAME_HEAD, *end = buf + (len < most ? len : most);
     uint64_t params, scales, n;
     p2p_status st = p2pi_frame_head_check(&head, buf, (size_t)(end - buf));
@@ -225,6 +225,6 @@ const p2pi_compressor_vt p2pi_compressor_clt = {
                sizeof(clt_param) },
     .family = FAMILY,
     .scheme = &clt_scheme,
-    .plan = clt_plan,
+    .open = clt_open,
     .work = sizeof(leading),
 };

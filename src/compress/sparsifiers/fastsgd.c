@@ -107,7 +107,7 @@ set_range(logarithms *w, p2p_dtype type)
 }
 
 static p2p_status
-fastsgd_plan(p2pi_codec *c, p2pi_arena *arena)
+fastsgd_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const size_t d = c->shape.dim;
     logarithms *w = c->work;
@@ -124,11 +124,11 @@ fastsgd_plan(p2pi_codec *c, p2pi_arena *arena)
     p2pi_scratch_vector(c, arena, &w->x);
     if ((st = p2pi_top_open(&w->top, d, arena)) != P2P_OK || (st = set_range(w, c->shape.type)) != P2P_OK)
         return st;
-    c->plan.bound = bound_of(w, d);
-    c->plan.constants.traits = P2P_SPARSE;
+    c->info.bound = bound_of(w, d);
+    c->info.constants.traits = P2P_SPARSE;
     off = (sqrt((double)w->base) - 1) * (1 + 0x1p-20);
     if (w->k > 0 && off < 1)
-        p2pi_contractive(&c->plan.constants, (double)w->k / (double)d * (1 - off * off));
+        p2pi_contractive(&c->info.constants, (double)w->k / (double)d * (1 - off * off));
     return P2P_OK;
 }
 
@@ -435,6 +435,6 @@ const p2pi_compressor_vt p2pi_compressor_fastsgd = {
                fastsgd_options, sizeof(fastsgd_param) },
     .family = 72,
     .scheme = &fastsgd_scheme,
-    .plan = fastsgd_plan,
+    .open = fastsgd_open,
     .work = sizeof(logarithms),
 };

@@ -137,7 +137,7 @@ static const p2pi_compressor_vt powers = { .entry = { .name = "vgc" }, .quantise
 /* ---- the scheme */
 
 static p2p_status
-vgc_plan(p2pi_codec *c, p2pi_arena *arena)
+vgc_open(p2pi_codec *c, p2pi_arena *arena)
 {
     variance *w = c->work;
     p2p_status st;
@@ -200,6 +200,6 @@ const p2pi_compressor_vt p2pi_compressor_vgc = {
                sizeof(vgc_param) },
     .family = 14,
     .scheme = &vgc_scheme,
-    .plan = vgc_plan,
+    .open = vgc_open,
     .work = sizeof(variance),
 };

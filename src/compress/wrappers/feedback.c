@@ -23,32 +23,32 @@ typedef struct {
 
 /* What both have in common: the bytes, sizes and constants of C; the constants bound the error of one message. */
 static p2p_status
-plan_feedback(p2pi_codec *c)
+open_feedback(p2pi_codec *c)
 {
-    const unsigned inner = c->operand[0]->plan.constants.traits;
+    const unsigned inner = c->operand[0]->info.constants.traits;
 
     if ((inner & P2P_STATEFUL) && !(inner & P2P_ADAPTIVE))
         return p2p_fail(P2P_EINVAL, "compressor \"%s\": a compressor with memory inside one with memory",
                         c->part[0].member->entry.name);
-    p2pi_inherit_plan(c);
-    c->plan.moment = c->plan.gain = NAN;
-    c->plan.constants.traits = P2P_STATEFUL | (inner & (P2P_SPARSE | P2P_SHARED | P2P_RANDOM | P2P_LOSSLESS));
-    c->plan.constants.traits |= p2pi_correlation(&c->operand[0]->plan.constants);
+    p2pi_inherit_info(c);
+    c->info.moment = c->info.gain = NAN;
+    c->info.constants.traits = P2P_STATEFUL | (inner & (P2P_SPARSE | P2P_SHARED | P2P_RANDOM | P2P_LOSSLESS));
+    c->info.constants.traits |= p2pi_correlation(&c->operand[0]->info.constants);
     return P2P_OK;
 }
 
 /* ---- ef14 */
 
 static p2p_status
-ef14_plan(p2pi_codec *c, p2pi_arena *arena)
+ef14_open(p2pi_codec *c, p2pi_arena *arena)
 {
-    const unsigned traits = c->operand[0]->plan.constants.traits;
+    const unsigned traits = c->operand[0]->info.constants.traits;
     p2p_status st;
 
     if ((traits & P2P_UNBIASED) && !(traits & P2P_CONTRACTIVE))
         return p2p_fail(P2P_EINVAL, "compressor \"ef14\": the memory of an unbiased compressor grows; write "
                                     "ef14(scaled(C))");
-    if ((st = plan_feedback(c)) == P2P_OK)
+    if ((st = open_feedback(c)) == P2P_OK)
         p2pi_error_memory_open(c->work, c, "e", arena);
     return st;
 }
@@ -62,14 +62,14 @@ ef14_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t 
 /* ---- ef21 */
 
 static p2p_status
-ef21_plan(p2pi_codec *c, p2pi_arena *arena)
+ef21_open(p2pi_codec *c, p2pi_arena *arena)
 {
-    p2p_status st = plan_feedback(c);
+    p2p_status st = open_feedback(c);
     references *f = c->work;
 
     if (st != P2P_OK)
         return st;
-    c->plan.constants.traits = (c->plan.constants.traits & ~(unsigned)P2P_SPARSE) | P2P_TRACKED;
+    c->info.constants.traits = (c->info.constants.traits & ~(unsigned)P2P_SPARSE) | P2P_TRACKED;
     p2pi_scratch_vector(c, arena, &f->scratch);
     f->sent = p2pi_keep_state(c, "g", p2pi_take_vector(c, arena));
     f->received = p2pi_keep_state(c, "received", p2pi_take_vector(c, arena));
@@ -120,7 +120,7 @@ static const p2pi_scheme ef21_scheme = {
 const p2pi_compressor_vt p2pi_compressor_ef14 = {
     .entry = { "ef14", "error feedback: adds the compression error to the next vector", "arXiv:1901.09847", NULL, 0 },
     .scheme = &ef14_scheme,
-    .plan = ef14_plan,
+    .open = ef14_open,
     .operands = 1,
     .work = sizeof(p2pi_error_memory),
 };
@@ -128,7 +128,7 @@ const p2pi_compressor_vt p2pi_compressor_ef14 = {
 const p2pi_compressor_vt p2pi_compressor_ef21 = {
     .entry = { "ef21", "compressed differences to a reference", "arXiv:2106.05203", NULL, 0 },
     .scheme = &ef21_scheme,
-    .plan = ef21_plan,
+    .open = ef21_open,
     .operands = 1,
     .work = sizeof(references),
 };

@@ -26,9 +26,9 @@ check_classes(const p2p_compressor_constants *a, const p2p_compressor_constants 
 }
 
 static p2p_status
-induced_plan(p2pi_codec *c, p2pi_arena *arena)
+induced_open(p2pi_codec *c, p2pi_arena *arena)
 {
-    const p2pi_layout *a = &c->operand[0]->plan, *b = &c->operand[1]->plan;
+    const p2pi_codec_info *a = &c->operand[0]->info, *b = &c->operand[1]->info;
     inducing *w = c->work;
     p2p_status st;
 
@@ -38,13 +38,13 @@ induced_plan(p2pi_codec *c, p2pi_arena *arena)
     p2pi_scratch_vector(c, arena, &w->parts.part);
     p2pi_scratch_vector(c, arena, &w->parts.rest);
     p2pi_scratch_vector(c, arena, &w->sum);
-    p2pi_container_plan(&w->parts, &c->plan);
-    c->plan.constants.traits = P2P_UNBIASED | ((a->constants.traits | b->constants.traits) & P2P_RANDOM);
-    c->plan.constants.traits |= p2pi_correlation(&b->constants); /* b causes the whole error */
-    c->plan.constants.omega = b->constants.omega * (1 - a->constants.delta);
-    c->plan.constants.bits_nominal = a->constants.bits_nominal + b->constants.bits_nominal;
-    c->plan.moment = 1 + c->plan.constants.omega;
-    c->plan.gain = 1;
+    p2pi_container_set_bounds(&w->parts, &c->info);
+    c->info.constants.traits = P2P_UNBIASED | ((a->constants.traits | b->constants.traits) & P2P_RANDOM);
+    c->info.constants.traits |= p2pi_correlation(&b->constants); /* b causes the whole error */
+    c->info.constants.omega = b->constants.omega * (1 - a->constants.delta);
+    c->info.constants.bits_nominal = a->constants.bits_nominal + b->constants.bits_nominal;
+    c->info.moment = 1 + c->info.constants.omega;
+    c->info.gain = 1;
     return P2P_OK;
 }
 
@@ -75,7 +75,7 @@ const p2pi_compressor_vt p2pi_compressor_induced = {
     .entry = { "induced", "unbiased from contractive: C1(x) + C2(x - C1(x))", "arXiv:2006.11077", NULL, 0 },
     .family = FAMILY,
     .scheme = &induced_scheme,
-    .plan = induced_plan,
+    .open = induced_open,
     .operands = PARTS,
     .work = sizeof(inducing),
 };

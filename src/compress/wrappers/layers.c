@@ -128,7 +128,7 @@ open_layer(layering *w, p2pi_codec *c, size_t i, p2pi_arena *arena)
         st = p2pi_narrow_spec((p2pi_layers){ &c->layers.at[i], 1 }, spec, sizeof spec);
     if (st != P2P_OK || (st = p2pi_codec_open(&w->parts.codec[i], spec, &shape, arena)) != P2P_OK)
         return st;
-    if (w->parts.codec[i]->plan.constants.traits & P2P_STATEFUL)
+    if (w->parts.codec[i]->info.constants.traits & P2P_STATEFUL)
         return p2p_fail(P2P_EINVAL,
                         "compressor \"layers\": a compressor with memory inside; memory goes outside, as in "
                         "ef14(layers(C,sizes=..))");
@@ -164,9 +164,9 @@ open_layers(layering *w, p2pi_codec *c, p2pi_arena *arena)
 static void
 fill_constants(const layering *w, p2p_compressor_constants *k)
 {
-    *k = w->parts.codec[0]->plan.constants;
+    *k = w->parts.codec[0]->info.constants;
     for (size_t i = 1; i < w->table.count; i++) {
-        const p2p_compressor_constants *l = &w->parts.codec[i]->plan.constants;
+        const p2p_compressor_constants *l = &w->parts.codec[i]->info.constants;
 
         k->traits = (k->traits & l->traits) | ((k->traits | l->traits) & P2P_RANDOM);
         k->omega = l->omega > k->omega ? l->omega : k->omega;
@@ -178,22 +178,22 @@ fill_constants(const layering *w, p2p_compressor_constants *k)
         k->bits_nominal += l->bits_nominal;
     }
     for (size_t i = 0; i < w->table.count; i++)
-        k->traits |= p2pi_correlation(&w->parts.codec[i]->plan.constants);
+        k->traits |= p2pi_correlation(&w->parts.codec[i]->info.constants);
     k->traits &= ~(unsigned)(P2P_LINEAR | P2P_ADDITIVE | P2P_SPARSE | P2P_SHARED);
 }
 
 static p2p_status
-layers_plan(p2pi_codec *c, p2pi_arena *arena)
+layers_open(p2pi_codec *c, p2pi_arena *arena)
 {
     layering *w = c->work;
     p2p_status st;
 
     if ((st = open_layers(w, c, arena)) != P2P_OK)
         return st;
-    p2pi_container_plan(&w->parts, &c->plan);
-    fill_constants(w, &c->plan.constants);
-    c->plan.moment = c->plan.constants.traits & P2P_UNBIASED ? 1 + c->plan.constants.omega : NAN;
-    c->plan.gain = c->plan.constants.traits & P2P_UNBIASED ? 1 : NAN;
+    p2pi_container_set_bounds(&w->parts, &c->info);
+    fill_constants(w, &c->info.constants);
+    c->info.moment = c->info.constants.traits & P2P_UNBIASED ? 1 + c->info.constants.omega : NAN;
+    c->info.gain = c->info.constants.traits & P2P_UNBIASED ? 1 : NAN;
     return P2P_OK;
 }
 
@@ -269,7 +269,7 @@ const p2pi_compressor_vt p2pi_compressor_layers = {
                sizeof(layers_param) },
     .family = FAMILY,
     .scheme = &layers_scheme,
-    .plan = layers_plan,
+    .open = layers_open,
     .operands = 1,
     .work = sizeof(layering),
 };

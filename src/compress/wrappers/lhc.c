@@ -84,16 +84,16 @@ take_memory(p2pi_lhc *w, const p2pi_codec *c, p2pi_arena *arena)
     p2pi_arena_scratch(arena, &w->integer, d, sizeof *w->integer);
     p2pi_arena_scratch(arena, &w->real_cell, cells, sizeof *w->real_cell);
     p2pi_arena_scratch(arena, &w->integer_cell, cells, sizeof *w->integer_cell);
-    p2pi_arena_scratch(arena, &w->message, c->operand[0]->plan.bound, 1);
+    p2pi_arena_scratch(arena, &w->message, c->operand[0]->info.bound, 1);
     p2pi_scratch_vector(c, arena, &w->kept);
     return p2pi_peeling_open(&w->peeling, d, cells, arena);
 }
 
 static p2p_status
-lhc_plan(p2pi_codec *c, p2pi_arena *arena)
+lhc_open(p2pi_codec *c, p2pi_arena *arena)
 {
     p2pi_lhc *w = c->work;
-    const p2pi_layout *inner = &c->operand[0]->plan;
+    const p2pi_codec_info *inner = &c->operand[0]->info;
     const size_t d = c->shape.dim;
     p2p_status st;
 
@@ -110,13 +110,13 @@ lhc_plan(p2pi_codec *c, p2pi_arena *arena)
     w->tables = p2pi_lhc_tables(w, w->rows, 0);
     if ((st = take_memory(w, c, arena)) != P2P_OK)
         return st;
-    p2pi_inherit_plan(c);
-    c->plan.bound =
+    p2pi_inherit_info(c);
+    c->info.bound =
         1 + 2 * P2PI_VARINT_MAX + 1 + 2 + p2pi_index_bound(d, d, P2PI_INDEX_AUTO) + plain_bytes(w) + P2PI_BITS_SPARE;
-    c->plan.constants.traits &= ~(unsigned)(P2P_LINEAR | P2P_ADDITIVE | P2P_SHARED);
-    c->plan.constants.traits |= p2pi_correlation(&inner->constants);
-    c->plan.constants.bits_nominal = NAN;
-    p2pi_lhc_plan_stages(c, w);
+    c->info.constants.traits &= ~(unsigned)(P2P_LINEAR | P2P_ADDITIVE | P2P_SHARED);
+    c->info.constants.traits |= p2pi_correlation(&inner->constants);
+    c->info.constants.bits_nominal = NAN;
+    p2pi_lhc_set_stages(c, w);
     return P2P_OK;
 }
 
@@ -132,7 +132,7 @@ find_tables(p2pi_lhc *w, uint64_t seed, unsigned *salt, p2pi_peel_tables *t)
         *t = p2pi_lhc_tables(w, rows_for(w, (double)w->count * (1 + 0.1 * tried) + tried), seed + *salt);
         if (!is_shorter(w, t->rows))
             return 0;
-        if (p2pi_peeling_plan(&w->peeling, *t, w->index, w->count) == 0)
+        if (p2pi_peeling_order(&w->peeling, *t, w->index, w->count) == 0)
             return 1;
     }
     return 0;
@@ -244,7 +244,7 @@ read_sketch(p2pi_lhc *w, uint64_t seed, const uint8_t *at, const uint8_t *end, s
     if ((st = p2pi_index_read(&at, end, *count, w->x.dim, w->all)) != P2P_OK ||
         (st = read_cells(w, p2pi_peel_cells(t), at, end)) != P2P_OK)
         return st;
-    if (p2pi_peeling_plan(&w->peeling, t, w->all, *count) > 0)
+    if (p2pi_peeling_order(&w->peeling, t, w->all, *count) > 0)
         return p2pi_refuse_message("a sketch that its entries cannot be read from");
     return p2pi_lhc_read_back(w, exponent, 1) == *count ? P2P_OK
                                                         : p2pi_refuse_message("an entry would not be finite");
@@ -326,7 +326,7 @@ const p2pi_compressor_vt p2pi_compressor_lhc = {
                sizeof(p2pi_lhc_param) },
     .family = 74,
     .scheme = &lhc_scheme,
-    .plan = lhc_plan,
+    .open = lhc_open,
     .operands = 1,
     .follows = 1,
     .work = sizeof(p2pi_lhc),

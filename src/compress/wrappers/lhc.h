@@ -47,15 +47,15 @@ p2p_status p2pi_lhc_take(p2pi_codec *c, p2p_view x, const p2p_env *env);
 /** The fixed point of entries up to `largest` of so many nodes: v is the integer v 2^exponent. */
 int p2pi_lhc_exponent(double largest, size_t nodes);
 
-/** Empty the cells; add the entries of the plan to them. */
+/** Empty the cells, and add the placed entries to them. */
 void p2pi_lhc_clear(p2pi_lhc *w, p2pi_peel_tables t);
 void p2pi_lhc_fill(p2pi_lhc *w, int exponent);
 
-/** Values of the plan's entries, times a factor, to w->real; returns the first that is not finite, else how many. */
+/** Values of the placed entries, times a factor, to w->real; returns the first that is not finite, else how many. */
 size_t p2pi_lhc_read_back(p2pi_lhc *w, int exponent, double factor);
 
 /* lhc_collective.c */
-void p2pi_lhc_plan_stages(p2pi_codec *c, const p2pi_lhc *w);
+void p2pi_lhc_set_stages(p2pi_codec *c, const p2pi_lhc *w);
 p2p_status p2pi_lhc_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);
 p2p_status p2pi_lhc_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf);
 p2p_status p2pi_lhc_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual);

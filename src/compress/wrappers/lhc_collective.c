@@ -24,25 +24,25 @@ kind_of(const p2pi_lhc *w, size_t stage)
 }
 
 void
-p2pi_lhc_plan_stages(p2pi_codec *c, const p2pi_lhc *w)
+p2pi_lhc_set_stages(p2pi_codec *c, const p2pi_lhc *w)
 {
     const size_t cells = p2pi_peel_cells(w->tables);
     const uint64_t largest = (uint64_t)LIMB_MOST * c->shape.nodes;
-    p2pi_stage *stage = c->plan.stage;
+    p2pi_stage *stage = c->info.stage;
 
-    c->plan.modular = 1;
+    c->info.modular = 1;
     if (w->rows == 0) {
         *stage = (p2pi_stage){ P2PI_REDUCE_SUM, c->shape.dim, 0, c->shape.dim * p2p_dtype_size(c->shape.type) };
-        c->plan.stages = 1;
+        c->info.stages = 1;
         return;
     }
     if (w->integers && largest > UINT32_MAX)
         return;
-    c->plan.stages = 0;
+    c->info.stages = 0;
     if (w->integers)
-        stage[c->plan.stages++] = p2pi_fields_stage(P2PI_REDUCE_MAX, 1, EXPONENT_MOST);
-    stage[c->plan.stages++] = p2pi_fields_stage(P2PI_REDUCE_MAX, c->shape.dim, 1);
-    stage[c->plan.stages++] = w->integers
+        stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_MAX, 1, EXPONENT_MOST);
+    stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_MAX, c->shape.dim, 1);
+    stage[c->info.stages++] = w->integers
                                   ? p2pi_fields_stage(P2PI_REDUCE_SUM, LIMBS * cells, (uint32_t)largest)
                                   : (p2pi_stage){ P2PI_REDUCE_SUM, cells, 0, cells * p2p_dtype_size(c->shape.type) };
 }
@@ -90,7 +90,7 @@ choose_tables(p2pi_lhc *w, uint64_t seed)
 {
     for (unsigned salt = 0; salt < SALTS; salt++) {
         w->tables = p2pi_lhc_tables(w, w->rows, seed + salt);
-        if (p2pi_peeling_plan(&w->peeling, w->tables, w->all, w->all_count) == 0)
+        if (p2pi_peeling_order(&w->peeling, w->tables, w->all, w->all_count) == 0)
             return;
     }
 }
@@ -99,7 +99,7 @@ static p2p_status
 emit_cells(p2pi_lhc *w, const p2pi_stage *stage, uint64_t seed, uint8_t *buf)
 {
     choose_tables(w, seed);
-    p2pi_peeling_plan(&w->peeling, w->tables, w->index, w->count);
+    p2pi_peeling_order(&w->peeling, w->tables, w->index, w->count);
     p2pi_lhc_clear(w, w->tables);
     p2pi_lhc_fill(w, w->exponent);
     if (!w->integers)
@@ -113,7 +113,7 @@ p2p_status
 p2pi_lhc_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
 {
     p2pi_lhc *w = c->work;
-    const p2pi_stage *s = &c->plan.stage[stage];
+    const p2pi_stage *s = &c->info.stage[stage];
     p2p_status st = P2P_OK;
 
     if (stage == 0 && (st = p2pi_lhc_take(c, x, env)) != P2P_OK)
@@ -187,7 +187,7 @@ p2p_status
 p2pi_lhc_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
 {
     p2pi_lhc *w = c->work;
-    const p2pi_stage *s = &c->plan.stage[stage];
+    const p2pi_stage *s = &c->info.stage[stage];
     p2p_status st = P2P_OK;
 
     (void)env;
@@ -205,7 +205,7 @@ p2pi_lhc_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *
 static p2p_status
 read_mean(p2pi_lhc *w, size_t nodes, p2p_vec y)
 {
-    const size_t left = p2pi_peeling_plan(&w->peeling, w->tables, w->all, w->all_count);
+    const size_t left = p2pi_peeling_order(&w->peeling, w->tables, w->all, w->all_count);
     size_t bad;
 
     if (left > 0 && w->o->strict)

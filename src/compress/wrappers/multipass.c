@@ -21,10 +21,10 @@ typedef struct {
 } passing;
 
 static p2p_status
-multipass_plan(p2pi_codec *c, p2pi_arena *arena)
+multipass_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const multipass_param *o = c->part[0].param;
-    const p2p_compressor_constants *inner = &c->operand[0]->plan.constants;
+    const p2p_compressor_constants *inner = &c->operand[0]->info.constants;
     const size_t passes = (size_t)o->passes;
     passing *w = c->work;
     p2pi_codec **codec = p2pi_arena_array(arena, passes, sizeof(p2pi_codec *));
@@ -41,10 +41,10 @@ multipass_plan(p2pi_codec *c, p2pi_arena *arena)
     p2pi_scratch_vector(c, arena, &w->parts.part);
     p2pi_scratch_vector(c, arena, &w->parts.rest);
     p2pi_scratch_vector(c, arena, &w->sum);
-    p2pi_container_plan(&w->parts, &c->plan);
-    c->plan.constants.traits = (inner->traits & P2P_RANDOM) | p2pi_correlation(inner);
-    p2pi_contractive(&c->plan.constants, 1 - pow(1 - inner->delta, (double)passes));
-    c->plan.constants.bits_nominal = (double)passes * inner->bits_nominal;
+    p2pi_container_set_bounds(&w->parts, &c->info);
+    c->info.constants.traits = (inner->traits & P2P_RANDOM) | p2pi_correlation(inner);
+    p2pi_contractive(&c->info.constants, 1 - pow(1 - inner->delta, (double)passes));
+    c->info.constants.bits_nominal = (double)passes * inner->bits_nominal;
     return P2P_OK;
 }
 
@@ -82,7 +82,7 @@ const p2pi_compressor_vt p2pi_compressor_multipass = {
                multipass_options, sizeof(multipass_param) },
     .family = FAMILY,
     .scheme = &multipass_scheme,
-    .plan = multipass_plan,
+    .open = multipass_open,
     .operands = 1,
     .work = sizeof(passing),
 };

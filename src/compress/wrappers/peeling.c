@@ -80,7 +80,7 @@ pass(p2pi_peeling *self, size_t count)
 }
 
 size_t
-p2pi_peeling_plan(p2pi_peeling *self, p2pi_peel_tables tables, const uint32_t *index, size_t count)
+p2pi_peeling_order(p2pi_peeling *self, p2pi_peel_tables tables, const uint32_t *index, size_t count)
 {
     size_t left = count, before;
 

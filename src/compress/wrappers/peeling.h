@@ -3,7 +3,7 @@
  * sketches of several vectors add up. Where the entries are known, one that is alone in a cell is read from it and
  * taken off its other cells, and so on: with about 1.23 cells for each entry nothing is left in the end.
  *
- * Which entry is read where depends on the entries alone: a plan is made first, then carried out on any numbers.
+ * The peeling order depends only on the indices, so it is found first and then applied to any values.
  *
  * Li, Xu, Chen, Dwivedula, Wu, He, Akella, Kim, arXiv:2402.07529.
  */
@@ -28,7 +28,7 @@ p2pi_peel_cells(p2pi_peel_tables t)
     return P2PI_PEEL_TABLES * t.rows * t.lanes;
 }
 
-/** Entries, their places, and the plan. */
+/** Entries, their places, and the peeling order. */
 typedef struct {
     uint32_t *place; /* three for each entry: 2 cell + [the sign is -] */
     uint32_t *order; /* entries as they are read: numbers in the list; what is never alone stands last, ascending */
@@ -41,8 +41,8 @@ typedef struct {
 /** Space for so many entries and cells; P2P_ENOMEM. */
 p2p_status p2pi_peeling_open(p2pi_peeling *self, size_t entries, size_t cells, p2pi_arena *arena);
 
-/** Place `count` entries, ascending, and plan; returns how many are left. */
-size_t p2pi_peeling_plan(p2pi_peeling *self, p2pi_peel_tables tables, const uint32_t *index, size_t count);
+/** Place `count` entries, ascending, and find their order. Returns the number that cannot be peeled. */
+size_t p2pi_peeling_order(p2pi_peeling *self, p2pi_peel_tables tables, const uint32_t *index, size_t count);
 
 /*
  * Reals: add the entries to the cells; read them back, which empties the cells. Entries that are left are estimated

@@ -15,13 +15,13 @@ typedef struct {
 
 /* work: the factor */
 static p2p_status
-scaled_plan(p2pi_codec *c, p2pi_arena *arena)
+scaled_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const scaled_param *o = c->part[0].param;
-    const p2pi_layout *inner = &c->operand[0]->plan;
+    const p2pi_codec_info *inner = &c->operand[0]->info;
     const int unbiased = (inner->constants.traits & P2P_UNBIASED) != 0;
     double *factor = c->work;
-    p2p_compressor_constants *k = &c->plan.constants;
+    p2p_compressor_constants *k = &c->info.constants;
     double delta;
 
     (void)arena;
@@ -33,8 +33,8 @@ scaled_plan(p2pi_codec *c, p2pi_arena *arena)
         return p2p_fail(P2P_EINVAL, "compressor \"scaled\": a=auto needs an unbiased compressor, or an unbiased "
                                     "quantiser after a sparsifier; give a number above 0 to 1");
     *factor = p2p_is_auto(o->a) ? 1 / inner->moment : o->a;
-    p2pi_inherit_plan(c);
-    c->plan.moment = c->plan.gain = NAN;
+    p2pi_inherit_info(c);
+    c->info.moment = c->info.gain = NAN;
     delta = (2 * *factor - *factor * *factor * inner->moment) * inner->gain;
     k->traits = inner->constants.traits & (P2P_SPARSE | P2P_SHARED | P2P_RANDOM | P2P_STATEFUL | P2P_ADAPTIVE);
     k->traits |= p2pi_correlation(&inner->constants);
@@ -66,7 +66,7 @@ const p2pi_compressor_vt p2pi_compressor_scaled = {
     .entry = { "scaled", "multiplies another compressor by a factor", "arXiv:2002.12410", scaled_options,
                sizeof(scaled_param) },
     .scheme = &scaled_scheme,
-    .plan = scaled_plan,
+    .open = scaled_open,
     .operands = 1,
     .work = sizeof(double),
 };

@@ -241,7 +241,7 @@ START_TEST(own_memory_is_what_was_left)
         ck_ok(collective_round(c, NODES, in, (p2p_env){ 3, 0, round, 0, 1 }, out, rest, NULL, NULL));
         for (size_t j = 0; j < NODES; j++)
             ck_assert_double_le(
-                p2p_vec_distance(p2p_view_of(p2pi_compressor_codec(c[j])->plan.state[0].value), p2p_view_of(rest[j])),
+                p2p_vec_distance(p2p_view_of(p2pi_compressor_codec(c[j])->info.state[0].value), p2p_view_of(rest[j])),
                 1e-12);
     }
     for (size_t j = 0; j < NODES; j++)

@@ -176,7 +176,7 @@ START_TEST(tables_are_complete)
         const p2pi_compressor_vt *m = p2pi_compressor_member(i);
         int roles = (m->sparsifier != NULL) + (m->quantiser != NULL) + (m->scheme != NULL);
 
-        ck_assert_int_eq(m->plan != NULL, m->scheme != NULL);
+        ck_assert_int_eq(m->open != NULL, m->scheme != NULL);
         ck_assert_msg(roles == 1, "%s has %d roles", m->entry.name, roles);
         for (size_t j = 0; j < i; j++) {
             const char *before = p2pi_compressor_entry(j)->name;

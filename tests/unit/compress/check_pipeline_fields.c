@@ -82,9 +82,9 @@ check_case(const char *spec, int written, p2p_dtype type, const void *data)
 
     ck_ok(p2pi_arena_new(&arena));
     ck_ok(p2pi_codec_open(&c, spec, &shape, arena));
-    straight = malloc(c->plan.bound);
-    listed = malloc(c->plan.bound);
-    message = malloc(c->plan.bound);
+    straight = malloc(c->info.bound);
+    listed = malloc(c->info.bound);
+    message = malloc(c->info.bound);
     ck_ok(p2pi_pipeline_prepare(c->work, (p2p_view){ data, D, type }, &env, &m));
     ck_assert_int_eq(p2pi_pipeline_write_fields(c->work, &m, D, NULL, straight, &straight_len), written);
     p2pi_pipeline_write_symbols(c->work, &m, D, listed, &listed_len, NULL);

@@ -217,7 +217,7 @@ readable_sets(double cells)
         p2p_random_words(&r, ENTRIES, word);
         for (uint32_t j = 0; j < ENTRIES; j++)
             index[j] = j * (SPACE / ENTRIES) + word[j] % (SPACE / ENTRIES);
-        readable += p2pi_peeling_plan(&peeling, (p2pi_peel_tables){ set, rows, 1 }, index, ENTRIES) == 0;
+        readable += p2pi_peeling_order(&peeling, (p2pi_peel_tables){ set, rows, 1 }, index, ENTRIES) == 0;
     }
     p2pi_arena_destroy(&arena);
     return readable;
