@@ -48,10 +48,12 @@ draw(size_t dim, p2p_dtype type, uint32_t stream)
     p2p_vec v = { bench_memory(dim * p2p_dtype_size(type)), dim, type };
     p2p_random r = p2p_random_open(1, 0, 0, stream);
 
-    if (type == P2P_F32)
-        p2p_random_uniformf(&r, dim, v.data);
-    else
-        p2p_random_uniform(&r, dim, v.data);
+    for (size_t i = 0; i < dim; i++) {
+        double u;
+
+        p2p_random_uniform(&r, 1, &u);
+        p2p_vec_set(v, i, u);
+    }
     return v;
 }
 
@@ -86,20 +88,16 @@ measure_random(void)
 {
     enum { COUNT = 1 << 16 };
     uint32_t *words = bench_memory(COUNT * sizeof *words);
-    float *floats = bench_memory(COUNT * sizeof *floats);
     double *doubles = bench_memory(COUNT * sizeof *doubles), t;
     p2p_random r = p2p_random_open(1, 2, 3, 4);
 
     BENCH_BEST(t, 10 * RUNS, p2p_random_words(&r, COUNT, words));
     bench_row("random", "words", "65536", 1e-9 * COUNT / t, "G/s", 0);
-    BENCH_BEST(t, 10 * RUNS, p2p_random_uniformf(&r, COUNT, floats));
-    bench_row("random", "uniform, float", "65536", 1e-9 * COUNT / t, "G/s", 0);
     BENCH_BEST(t, 10 * RUNS, p2p_random_uniform(&r, COUNT, doubles));
     bench_row("random", "uniform, double", "65536", 1e-9 * COUNT / t, "G/s", 0);
     BENCH_BEST(t, RUNS, p2p_random_normal(&r, COUNT, doubles));
     bench_row("random", "normal", "65536", 1e-9 * COUNT / t, "G/s", 0);
     free(words);
-    free(floats);
     free(doubles);
 }
 

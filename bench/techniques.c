@@ -12,8 +12,19 @@ enum { PART = 512 };
 
 static volatile double sink;
 
+/* As p2p_random_uniform, for at most PART floats. */
+P2PI_CLONES static void
+uniform_floats(p2p_random *r, size_t count, float *out)
+{
+    uint32_t words[PART];
+
+    p2p_random_words(r, count, words);
+    for (size_t i = 0; i < count; i++)
+        out[i] = (float)(int32_t)(words[i] >> 8) * 0x1p-24f;
+}
+
 #define REAL float
-#define UNIFORM p2p_random_uniformf
+#define UNIFORM uniform_floats
 #define FN(name) technique_##name##_f32
 #include "techniques.inc"
 #undef REAL

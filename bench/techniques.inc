@@ -1,4 +1,4 @@
-/* Loops for one element type. The includer sets REAL, UNIFORM (the library's numbers of it) and FN(name). */
+/* Loops for one element type. The includer sets REAL, UNIFORM (draws such numbers) and FN(name). */
 
 /* Neighbours in a byte are half a part apart: that takes no shuffles. */
 P2PI_CLONES static void

@@ -56,12 +56,6 @@ P2P_API p2p_status p2p_aggregator_apply(p2p_aggregator *self, p2p_view own, size
 /** How many vectors the last apply refused; *senders lists their indices in ascending order, owned by self. */
 P2P_API size_t p2p_aggregator_refused(const p2p_aggregator *self, const size_t **senders);
 
-/** What the rule keeps from call to call, to save and restore (centered-clip: its last answer); data NULL: none. */
-P2P_API p2p_vec p2p_aggregator_memory(p2p_aggregator *self);
-
-/** Canonical spec text, owned by self. */
-P2P_API const char *p2p_aggregator_spec(const p2p_aggregator *self);
-
 /* ---- a program's own rules */
 
 /** What a rule is given. */

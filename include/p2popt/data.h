@@ -118,11 +118,7 @@ P2P_API p2p_status p2p_data_from_sparse(p2p_data **out, size_t rows, size_t feat
 P2P_API void p2p_data_destroy(p2p_data **self);
 
 P2P_API size_t p2p_data_rows(const p2p_data *self);
-/** Rows of all shards of the data set that this is one of; 0: not known, as with the rule own. */
-P2P_API size_t p2p_data_rows_total(const p2p_data *self);
 P2P_API size_t p2p_data_features(const p2p_data *self);
-/** Number of distinct labels in the whole set, if they are few and integral (at most 1000); else 0. */
-P2P_API size_t p2p_data_classes(const p2p_data *self);
 /** The labels as they are in the file. Problems map them: two classes to -1 and +1, more to 0 .. K-1. */
 P2P_API const double *p2p_data_labels(const p2p_data *self);
 /** Number of values in the column of the shard rule `column`, if the set has all rows of its file. Else 0. */

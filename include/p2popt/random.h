@@ -47,9 +47,6 @@ P2P_API void p2p_random_words(p2p_random *r, size_t count, uint32_t *out);
 /** count doubles in [0, 1): the top 24 bits of one word each, times 2^-24 (exact in float too). */
 P2P_API void p2p_random_uniform(p2p_random *r, size_t count, double *out);
 
-/** As p2p_random_uniform, as floats: the same values. */
-P2P_API void p2p_random_uniformf(p2p_random *r, size_t count, float *out);
-
 /** count standard normals by Box-Muller on consecutive pairs of uniforms; an odd count discards one. */
 P2P_API void p2p_random_normal(p2p_random *r, size_t count, double *out);
 

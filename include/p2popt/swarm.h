@@ -59,7 +59,6 @@ P2P_API const char *p2p_swarm_endpoint(const p2p_swarm *self, size_t rank);
 P2P_API const char *p2p_swarm_public_key(const p2p_swarm *self, size_t rank);
 /** The key that a node signs with (p2p_identity_signing_key); needed for digest-every. P2P_EINVAL: no node, no key. */
 P2P_API p2p_status p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key);
-P2P_API const char *p2p_swarm_signing_key(const p2p_swarm *self, size_t rank);
 
 /**
  * Check the description as a whole and build its topology (owned by self, the same at each call).

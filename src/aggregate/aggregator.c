@@ -1,6 +1,7 @@
 /* The public interface of the rules. It checks the arguments, and drops invalid vectors. */
 #include <p2popt/aggregator.h>
 
+#include "aggregate/aggregator_family.h"
 #include "aggregate/chain.h"
 #include "aggregate/paired_columns.h"
 #include "base/fail.h"
@@ -145,7 +146,7 @@ p2p_aggregator_destroy(p2p_aggregator **self)
 }
 
 const char *
-p2p_aggregator_spec(const p2p_aggregator *self)
+p2pi_aggregator_spec(const p2p_aggregator *self)
 {
     return self->chain.spec;
 }
@@ -158,7 +159,7 @@ p2p_aggregator_round(p2p_aggregator *self, uint64_t seed, uint32_t round)
 }
 
 p2p_vec
-p2p_aggregator_memory(p2p_aggregator *self)
+p2pi_aggregator_memory(p2p_aggregator *self)
 {
     return self->scratch.memory;
 }

@@ -2,7 +2,7 @@
 #ifndef P2PI_AGGREGATOR_FAMILY_H
 #define P2PI_AGGREGATOR_FAMILY_H
 
-#include <p2popt/option.h>
+#include <p2popt/aggregator.h>
 #include <stddef.h>
 
 /** Entry i of aggregators.def, then of the registered rules; NULL past the last. */
@@ -17,5 +17,11 @@ p2p_status p2pi_aggregator_canonical(const char *spec, char *text, size_t cap);
  * P2P_EPARSE, P2P_EINVAL, P2P_ENOMEM.
  */
 p2p_status p2pi_aggregator_tolerance(const char *spec, size_t neighbours, size_t *count);
+
+/** The state of the rule between calls, such as the last result of centered-clip. No data: it has none. */
+p2p_vec p2pi_aggregator_memory(p2p_aggregator *self);
+
+/** Canonical spec, owned by self. */
+const char *p2pi_aggregator_spec(const p2p_aggregator *self);
 
 #endif

@@ -1,5 +1,6 @@
 #include "collective/screening.h"
 
+#include "aggregate/aggregator_family.h"
 #include "aggregate/columns.h"
 #include "base/fail.h"
 
@@ -18,7 +19,7 @@ static p2p_status
 take_memory(p2pi_screening *self, p2pi_states *states)
 {
     const size_t count = self->group->degree + 1;
-    const p2p_vec memory = p2p_aggregator_memory(self->rule);
+    const p2p_vec memory = p2pi_aggregator_memory(self->rule);
 
     self->vectors = p2pi_arena_array(states->arena, count, sizeof *self->vectors);
     self->weights = p2pi_arena_array(states->arena, count, sizeof *self->weights);
@@ -40,7 +41,7 @@ p2pi_screening_init(p2pi_screening *self, p2pi_group *group, const char *spec, p
         return P2P_OK;
     if ((st = open_rule(self, spec, root ? group->degree : group->nodes - 1, shape)) != P2P_OK)
         return st;
-    if ((self->spec = p2pi_arena_text(states->arena, p2p_aggregator_spec(self->rule))) == NULL)
+    if ((self->spec = p2pi_arena_text(states->arena, p2pi_aggregator_spec(self->rule))) == NULL)
         return P2P_ENOMEM;
     self->robust = strcmp(self->spec, "mean") != 0;
     if (root && self->robust)

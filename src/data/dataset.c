@@ -226,21 +226,9 @@ p2p_data_rows(const p2p_data *self)
 }
 
 size_t
-p2p_data_rows_total(const p2p_data *self)
-{
-    return self->total;
-}
-
-size_t
 p2p_data_features(const p2p_data *self)
 {
     return self->rows.cols;
-}
-
-size_t
-p2p_data_classes(const p2p_data *self)
-{
-    return self->classes.count;
 }
 
 p2p_status

@@ -56,4 +56,7 @@ p2p_status p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status s
 /** Find the node that has a public key. P2P_EREFUSED. */
 p2p_status p2pi_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank);
 
+/** Z85 key with which a node signs, or NULL. */
+const char *p2pi_swarm_signing_key(const p2p_swarm *self, size_t rank);
+
 #endif

@@ -379,7 +379,7 @@ p2p_swarm_public_key(const p2p_swarm *self, size_t rank)
 }
 
 const char *
-p2p_swarm_signing_key(const p2p_swarm *self, size_t rank)
+p2pi_swarm_signing_key(const p2p_swarm *self, size_t rank)
 {
     return self != NULL && rank < self->count && self->members[rank].signing_key[0] ? self->members[rank].signing_key
                                                                                     : NULL;

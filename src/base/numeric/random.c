@@ -50,13 +50,6 @@ to_doubles(size_t n, const uint32_t *words, double *out)
         out[i] = (double)(int32_t)(words[i] >> 8) * 0x1p-24;
 }
 
-P2PI_CLONES static void
-to_floats(size_t n, const uint32_t *words, float *out)
-{
-    for (size_t i = 0; i < n; i++)
-        out[i] = (float)(int32_t)(words[i] >> 8) * 0x1p-24f;
-}
-
 void
 p2p_random_uniform(p2p_random *r, size_t count, double *out)
 {
@@ -67,21 +60,6 @@ p2p_random_uniform(p2p_random *r, size_t count, double *out)
 
         p2p_random_words(r, n, words);
         to_doubles(n, words, out);
-        out += n;
-        count -= n;
-    }
-}
-
-void
-p2p_random_uniformf(p2p_random *r, size_t count, float *out)
-{
-    uint32_t words[CHUNK];
-
-    while (count > 0) {
-        size_t n = count < CHUNK ? count : CHUNK;
-
-        p2p_random_words(r, n, words);
-        to_floats(n, words, out);
         out += n;
         count -= n;
     }

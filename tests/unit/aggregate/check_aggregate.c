@@ -72,9 +72,9 @@ START_TEST(specs_have_a_canonical_text)
     p2p_aggregator *rule, *again;
 
     ck_ok(p2p_aggregator_new(&rule, specs[_i].spec, 20, 4, P2P_F32));
-    ck_assert_str_eq(p2p_aggregator_spec(rule), specs[_i].canonical);
-    ck_ok(p2p_aggregator_new(&again, p2p_aggregator_spec(rule), 20, 4, P2P_F32));
-    ck_assert_str_eq(p2p_aggregator_spec(again), specs[_i].canonical);
+    ck_assert_str_eq(p2pi_aggregator_spec(rule), specs[_i].canonical);
+    ck_ok(p2p_aggregator_new(&again, p2pi_aggregator_spec(rule), 20, 4, P2P_F32));
+    ck_assert_str_eq(p2pi_aggregator_spec(again), specs[_i].canonical);
     p2p_aggregator_destroy(&rule);
     p2p_aggregator_destroy(&again);
 }
@@ -206,17 +206,17 @@ START_TEST(memory_can_be_saved_and_restored)
 
     ck_ok(p2p_aggregator_new(&rule, "centered-clip:tau=0.1", 7, 5, P2P_F64));
     ck_ok(p2p_aggregator_apply(rule, c.row[0], 7, c.row + 1, NULL, out));
-    p2p_vec_copy(save, p2p_view_of(p2p_aggregator_memory(rule)));
+    p2p_vec_copy(save, p2p_view_of(p2pi_aggregator_memory(rule)));
     ck_ok(p2p_aggregator_apply(rule, c.row[0], 7, c.row + 1, NULL, out_wanted));
     ck_assert_mem_ne(z, wanted, sizeof z);
     ck_ok(p2p_aggregator_new(&restored, "centered-clip:tau=0.1", 7, 5, P2P_F64));
-    p2p_vec_copy(p2p_aggregator_memory(restored), p2p_view_of(save));
+    p2p_vec_copy(p2pi_aggregator_memory(restored), p2p_view_of(save));
     ck_ok(p2p_aggregator_apply(restored, c.row[0], 7, c.row + 1, NULL, out));
     ck_assert_mem_eq(z, wanted, sizeof z);
     p2p_aggregator_destroy(&restored);
     p2p_aggregator_destroy(&rule);
     ck_ok(p2p_aggregator_new(&rule, "median", 7, 5, P2P_F64));
-    ck_assert_ptr_null(p2p_aggregator_memory(rule).data);
+    ck_assert_ptr_null(p2pi_aggregator_memory(rule).data);
     p2p_aggregator_destroy(&rule);
     cloud_free(&c);
 }

@@ -111,16 +111,14 @@ START_TEST(uniforms_are_exact_in_float)
 {
     enum { COUNT = 2001 };
     double u[COUNT];
-    float f[COUNT];
     uint32_t words[COUNT];
-    p2p_random r = p2p_random_open(7, 1, 2, 3), s = r, t = r;
+    p2p_random r = p2p_random_open(7, 1, 2, 3), t = r;
 
     p2p_random_words(&t, COUNT, words);
     p2p_random_uniform(&r, COUNT, u);
-    p2p_random_uniformf(&s, COUNT, f);
     for (size_t i = 0; i < COUNT; i++) {
         ck_assert(u[i] == (words[i] >> 8) / 16777216.0);
-        ck_assert(u[i] == (double)f[i]);
+        ck_assert(u[i] == (double)(float)u[i]);
         ck_assert(u[i] >= 0 && u[i] < 1);
     }
 }

@@ -12,7 +12,7 @@ static void
 check_entries(const p2p_data *data, size_t rows, size_t cols, const double *labels, const double *a)
 {
     ck_assert_uint_eq(p2p_data_rows(data), rows);
-    ck_assert_uint_eq(p2p_data_rows_total(data), rows);
+    ck_assert_uint_eq(data->total, rows);
     ck_assert_uint_eq(p2p_data_features(data), cols);
     for (size_t j = 0; j < rows; j++) {
         ck_assert(p2p_data_labels(data)[j] == labels[j]);
@@ -39,7 +39,7 @@ START_TEST(libsvm_as_people_write_it)
     data = read_data("x.svm");
     check_entries(data, 3, 3, labels, a);
     ck_assert_ptr_nonnull(data->rows.columns); /* 3 of 9 entries: sparse */
-    ck_assert_uint_eq(p2p_data_classes(data), 2);
+    ck_assert_uint_eq(data->classes.count, 2);
     ck_assert_str_eq(p2p_data_notice(data), "");
     p2p_data_destroy(&data);
     ck_assert_ptr_null(data);
@@ -55,7 +55,7 @@ START_TEST(dense_libsvm_is_kept_dense)
     data = read_data("x.libsvm");
     check_entries(data, 2, 2, labels, a);
     ck_assert_ptr_null(data->rows.columns);
-    ck_assert_uint_eq(p2p_data_classes(data), 0);
+    ck_assert_uint_eq(data->classes.count, 0);
     p2p_data_destroy(&data);
 }
 END_TEST
@@ -435,7 +435,7 @@ START_TEST(samples_are_installed)
 
     ck_assert_uint_eq(p2p_data_rows(data), samples[_i].rows);
     ck_assert_uint_eq(p2p_data_features(data), samples[_i].features);
-    ck_assert_uint_eq(p2p_data_classes(data), samples[_i].classes);
+    ck_assert_uint_eq(data->classes.count, samples[_i].classes);
     ck_assert_str_eq(p2p_data_notice(data), "");
     p2p_data_destroy(&data);
 }
@@ -484,7 +484,7 @@ START_TEST(notices_of_labels)
     write_text("x.svm", sets[_i].text);
     data = read_data("x.svm");
     ck_assert_str_eq(p2p_data_notice(data), sets[_i].notice);
-    ck_assert_uint_eq(p2p_data_classes(data), sets[_i].classes);
+    ck_assert_uint_eq(data->classes.count, sets[_i].classes);
     p2p_data_destroy(&data);
 }
 END_TEST

@@ -48,8 +48,8 @@ START_TEST(every_row_goes_to_one_node)
         size_t entries;
 
         ck_assert_uint_ge(p2p_data_rows(parts[i]), 1);
-        ck_assert_uint_eq(p2p_data_rows_total(parts[i]), ROWS);
-        ck_assert_uint_eq(p2p_data_classes(parts[i]), p2p_data_classes(whole));
+        ck_assert_uint_eq(parts[i]->total, ROWS);
+        ck_assert_uint_eq(parts[i]->classes.count, whole->classes.count);
         for (size_t j = 0; j < p2p_data_rows(parts[i]); j++) {
             int row = row_number(parts[i], j);
 
@@ -249,12 +249,12 @@ START_TEST(own_files_are_not_dealt)
     write_text("x.svm", "1 1:1\n2 2:4\n1 1:5\n");
     ck_ok(p2p_data_read(&data, "x.svm", &plain));
     ck_assert_uint_eq(p2p_data_rows(data), 3);
-    ck_assert_uint_eq(p2p_data_rows_total(data), 0);
+    ck_assert_uint_eq(data->total, 0);
     ck_assert_uint_eq(p2p_data_features(data), 2);
     p2p_data_destroy(&data);
     ck_ok(p2p_data_read(&data, "x.svm", &told));
     ck_assert_uint_eq(p2p_data_rows(data), 3);
-    ck_assert_uint_eq(p2p_data_rows_total(data), 20);
+    ck_assert_uint_eq(data->total, 20);
     ck_assert_uint_eq(p2p_data_features(data), 5);
     p2p_data_destroy(&data);
     ck_fails(p2p_data_read(&data, "x.svm", &few), P2P_EINVAL, "x.svm: has 3 rows: expected at most 2");
@@ -350,7 +350,7 @@ START_TEST(a_shard_is_read_up_to_its_size)
     ck_fails(p2p_data_read(&half, "sample:heart", &shard), P2P_EINVAL, "shard: size 0");
     shard.size = offsetof(p2p_shard, rule);
     ck_ok(p2p_data_read(&half, "sample:heart", &shard));
-    ck_assert_uint_eq(p2p_data_rows(half), p2p_data_rows_total(half) / 2);
+    ck_assert_uint_eq(p2p_data_rows(half), half->total / 2);
     p2p_data_destroy(&half);
 }
 END_TEST

@@ -1,6 +1,8 @@
 /* The swarm description: in memory, as a file, and everything a file can get wrong. */
 #include "runner.h"
 
+#include "swarm/description.h"
+
 #include <p2popt/swarm.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -233,8 +235,8 @@ START_TEST(what_is_written_reads_back)
         ck_assert_str_eq(p2p_swarm_endpoint(read, i), p2p_swarm_endpoint(s, i));
         ck_assert_str_eq(p2p_swarm_public_key(read, i), p2p_swarm_public_key(s, i));
     }
-    ck_assert_ptr_null(p2p_swarm_signing_key(read, 0));
-    ck_assert_str_eq(p2p_swarm_signing_key(read, 1), KEY_A);
+    ck_assert_ptr_null(p2pi_swarm_signing_key(read, 0));
+    ck_assert_str_eq(p2pi_swarm_signing_key(read, 1), KEY_A);
     p2p_swarm_destroy(&read);
     p2p_swarm_destroy(&s);
 }

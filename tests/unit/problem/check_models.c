@@ -1,6 +1,8 @@
 /* Every built-in problem: gradients against finite differences, batches against the full sum, constants as bounds. */
 #include "runner.h"
 
+#include "data/dataset.h"
+
 #include <math.h>
 #include <p2popt.h>
 #include <stdlib.h>
@@ -318,7 +320,7 @@ END_TEST
 START_TEST(a_nan_score_is_divergence)
 {
     p2p_problem *problem = open_problem("mlp:hidden=4", P2P_F64);
-    const size_t d = p2p_problem_dim(problem), classes = p2p_data_classes(data);
+    const size_t d = p2p_problem_dim(problem), classes = data->classes.count;
     double x[MOST], g[MOST];
 
     ck_assert_uint_ge(classes, 2);
