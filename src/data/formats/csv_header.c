@@ -122,7 +122,7 @@ guess_header(const head *self)
     if (header)
         p2pi_guess(self->grid->guesses,
                    "the first line is read as the names of the columns; header=no reads it as a row");
-    else if (s->ascending)
+    else if (s->ascending && self->width > 1)
         p2pi_guess(self->grid->guesses,
                    "the first line is read as a row; header=yes reads it as the names of the columns");
     return header;
