@@ -53,10 +53,10 @@ forge(const p2pi_forgery *self, size_t i, p2pi_header h, p2pi_kind kind, const u
 static void
 forge_bye(const p2pi_forgery *self, size_t i, const p2pi_header *h)
 {
-    static const p2pi_notice bye = { 0, P2P_END_FAILED, P2P_EDIVERGED, "forged failure of the attack bye" };
+    static const p2pi_bye bye = { P2P_END_FAILED, P2P_EDIVERGED, "forged failure of the attack bye" };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    forge(self, i, *h, P2PI_BYE, bytes, p2pi_notice_write(bytes, &bye));
+    forge(self, i, *h, P2PI_BYE, bytes, p2pi_bye_write(bytes, &bye));
 }
 
 /* No later update can replace the highest version. */
@@ -115,6 +115,16 @@ send_numbers(const p2pi_forgery *self, size_t i, const p2pi_header *h, const uin
 }
 
 /* The first false state is too long. The later ones are valid. */
+static int
+send_false_state(const p2pi_forgery *self, size_t i, p2pi_header h, const uint8_t *payload)
+{
+    p2pi_state_prefix prefix;
+
+    p2pi_state_prefix_read(payload, h.payload, &prefix);
+    h.payload += prefix.attempt == 1;
+    return send_padded(self, i, &h, payload, P2PI_STATE_PREFIX_BYTES);
+}
+
 int
 p2pi_forgery_send(p2pi_forgery *self, size_t neighbour, p2pi_header h, const uint8_t *payload)
 {
@@ -125,10 +135,8 @@ p2pi_forgery_send(p2pi_forgery *self, size_t neighbour, p2pi_header h, const uin
     if ((h.kind == P2PI_PROPOSE || h.kind == P2PI_AGREE || h.kind == P2PI_AGREED) &&
         !isnan(option(self, P2PI_TACTIC_SMOOTHNESS)))
         return send_numbers(self, neighbour, &h, payload);
-    if (h.kind == P2PI_STATE && self->first[P2PI_TACTIC_RESYNC] > 0) {
-        h.payload += h.slot == 1;
-        return send_padded(self, neighbour, &h, payload, P2PI_SESSION_BYTES);
-    }
+    if (h.kind == P2PI_STATE && self->first[P2PI_TACTIC_RESYNC] > 0)
+        return send_false_state(self, neighbour, h, payload);
     sent = send_padded(self, neighbour, &h, payload, h.payload);
     if (h.kind == P2PI_HELLO && option(self, P2PI_TACTIC_BYE) == 0)
         forge_bye(self, neighbour, &h);

@@ -36,6 +36,8 @@ finished(const p2pi_reader *r, const char *what)
     return P2P_OK;
 }
 
+/* ---- agreement */
+
 size_t
 p2pi_agree_write(uint8_t *out, unsigned phase, const p2pi_numbers *numbers)
 {
@@ -142,27 +144,58 @@ p2pi_welcome_read(const uint8_t *bytes, size_t len, p2pi_welcome *out)
     return finished(&r, "welcome");
 }
 
+/* ---- payloads that end with a reason */
+
+static size_t
+write_reason(p2pi_writer *w, const uint8_t *start, const char *reason)
+{
+    p2pi_write_bytes(w, reason, strlen(reason));
+    return (size_t)(w->at - start);
+}
+
+/* A received reason is logged, so it must be one line of printable characters. */
+static p2p_status
+read_reason(const p2pi_reader *r, const char *what, char out[P2PI_REASON_MAX + 1])
+{
+    size_t len;
+
+    if (r->failed)
+        return p2p_fail(P2P_EPROTO, "%s: too short", what);
+    len = p2pi_reader_left(r) < P2PI_REASON_MAX ? p2pi_reader_left(r) : P2PI_REASON_MAX;
+    for (size_t i = 0; i < len; i++)
+        out[i] = r->at[i] < ' ' || r->at[i] >= 0x7f ? '?' : (char)r->at[i];
+    out[len] = '\0';
+    return P2P_OK;
+}
+
+size_t
+p2pi_refusal_write(uint8_t *out, const p2pi_refusal *refusal)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, refusal->session, 4);
+    p2pi_write_uint(&w, refusal->running != 0, 1);
+    return write_reason(&w, out, refusal->reason);
+}
+
+p2p_status
+p2pi_refusal_read(const uint8_t *bytes, size_t len, p2pi_refusal *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    out->session = (uint32_t)p2pi_read_uint(&r, 4);
+    out->running = p2pi_read_uint(&r, 1) != 0;
+    return read_reason(&r, "refusal", out->reason);
+}
+
 size_t
 p2pi_notice_write(uint8_t *out, const p2pi_notice *notice)
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
     p2pi_write_uint(&w, notice->session, 4);
-    p2pi_write_uint(&w, (uint64_t)notice->end, 1);
-    p2pi_write_uint(&w, (uint64_t)-notice->status, 1);
-    p2pi_write_bytes(&w, notice->reason, strlen(notice->reason));
-    return (size_t)(w.at - out);
-}
-
-/* A received reason is logged, so it must be one line of printable characters. */
-static void
-clean(char *out, const uint8_t *text, size_t len)
-{
-    if (len > P2PI_REASON_MAX)
-        len = P2PI_REASON_MAX;
-    for (size_t i = 0; i < len; i++)
-        out[i] = text[i] < ' ' || text[i] >= 0x7f ? '?' : (char)text[i];
-    out[len] = '\0';
+    p2pi_write_uint(&w, notice->attempt, 2);
+    return write_reason(&w, out, notice->reason);
 }
 
 p2p_status
@@ -171,15 +204,79 @@ p2pi_notice_read(const uint8_t *bytes, size_t len, p2pi_notice *out)
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
     out->session = (uint32_t)p2pi_read_uint(&r, 4);
+    out->attempt = (uint16_t)p2pi_read_uint(&r, 2);
+    return read_reason(&r, "notice", out->reason);
+}
+
+size_t
+p2pi_bye_write(uint8_t *out, const p2pi_bye *bye)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, (uint64_t)bye->end, 1);
+    p2pi_write_uint(&w, (uint64_t)-bye->status, 1);
+    return write_reason(&w, out, bye->reason);
+}
+
+p2p_status
+p2pi_bye_read(const uint8_t *bytes, size_t len, p2pi_bye *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
     out->end = (int)p2pi_read_uint(&r, 1);
     out->status = -(int)p2pi_read_uint(&r, 1);
-    if (r.failed)
-        return p2p_fail(P2P_EPROTO, "notice of %zu bytes: too short", len);
     if (out->end > P2P_END_LEFT || out->status < P2P_EUSER)
-        return p2p_fail(P2P_EPROTO, "notice with end %d and status %d: expected 0 to %d, and %d to 0", out->end,
+        return p2p_fail(P2P_EPROTO, "bye with end %d and status %d: expected 0 to %d, and %d to 0", out->end,
                         out->status, P2P_END_LEFT, P2P_EUSER);
-    clean(out->reason, r.at, p2pi_reader_left(&r));
-    return P2P_OK;
+    return read_reason(&r, "bye", out->reason);
+}
+
+/* ---- membership */
+
+void
+p2pi_state_prefix_write(uint8_t out[P2PI_STATE_PREFIX_BYTES], const p2pi_state_prefix *prefix)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_STATE_PREFIX_BYTES);
+
+    p2pi_write_uint(&w, prefix->session, 4);
+    p2pi_write_uint(&w, prefix->attempt, 2);
+    p2pi_write_uint(&w, prefix->leads != 0, 2);
+}
+
+p2p_status
+p2pi_state_prefix_read(const uint8_t *bytes, size_t len, p2pi_state_prefix *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    out->session = (uint32_t)p2pi_read_uint(&r, 4);
+    out->attempt = (uint16_t)p2pi_read_uint(&r, 2);
+    out->leads = p2pi_read_uint(&r, 2) != 0;
+    return r.failed ? p2p_fail(P2P_EPROTO, "state of %zu bytes: too short", len) : P2P_OK;
+}
+
+size_t
+p2pi_heartbeat_write(uint8_t *out, const p2pi_heartbeat *heartbeat)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, heartbeat->queue, 2);
+    p2pi_write_uint(&w, heartbeat->waits != 0, 1);
+    p2pi_write_uint(&w, heartbeat->work_ms, 4);
+    return (size_t)(w.at - out);
+}
+
+p2p_status
+p2pi_heartbeat_read(const uint8_t *bytes, size_t len, p2pi_heartbeat *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    *out = (p2pi_heartbeat){ 0 };
+    if (len == 0)
+        return P2P_OK;
+    out->queue = (uint16_t)p2pi_read_uint(&r, 2);
+    out->waits = p2pi_read_uint(&r, 1) != 0;
+    out->work_ms = (uint32_t)p2pi_read_uint(&r, 4);
+    return finished(&r, "heartbeat");
 }
 
 size_t

@@ -1,4 +1,4 @@
-/* Payloads of the messages that are not vectors. Readers return P2P_EPROTO for an invalid length or value. */
+/* Payloads of all messages except DATA. Readers return P2P_EPROTO for an invalid length or value. */
 #ifndef P2PI_CONTROL_H
 #define P2PI_CONTROL_H
 
@@ -48,18 +48,62 @@ typedef struct {
 size_t p2pi_welcome_write(uint8_t *out, const p2pi_welcome *welcome);
 p2p_status p2pi_welcome_read(const uint8_t *bytes, size_t len, p2pi_welcome *out);
 
-/** REFUSE, LATE, OFFER and STATE begin with the session of their receiver. */
-enum { P2PI_SESSION_BYTES = 4 };
+/* In the next three payloads, the reason is printable. A longer text is truncated. */
 
-/** REFUSE, LATE, OFFER, BYE. A BYE has a p2p_end and a p2p_status. A REFUSE has end = 1 if its sender is running. */
+/** REFUSE. */
 typedef struct {
-    uint32_t session;
-    int end, status;
-    char reason[P2PI_REASON_MAX + 1]; /* printable. A longer text is truncated */
+    uint32_t session; /* of the refused hello */
+    int running;      /* the sender is in its rounds */
+    char reason[P2PI_REASON_MAX + 1];
+} p2pi_refusal;
+
+size_t p2pi_refusal_write(uint8_t *out, const p2pi_refusal *refusal);
+p2p_status p2pi_refusal_read(const uint8_t *bytes, size_t len, p2pi_refusal *out);
+
+/** LATE, OFFER. */
+typedef struct {
+    uint32_t session; /* of the receiver */
+    uint16_t attempt; /* number of the attempt to restore the edge */
+    char reason[P2PI_REASON_MAX + 1];
 } p2pi_notice;
 
 size_t p2pi_notice_write(uint8_t *out, const p2pi_notice *notice);
 p2p_status p2pi_notice_read(const uint8_t *bytes, size_t len, p2pi_notice *out);
+
+/** BYE. */
+typedef struct {
+    int end, status; /* a p2p_end and a p2p_status */
+    char reason[P2PI_REASON_MAX + 1];
+} p2pi_bye;
+
+size_t p2pi_bye_write(uint8_t *out, const p2pi_bye *bye);
+p2p_status p2pi_bye_read(const uint8_t *bytes, size_t len, p2pi_bye *out);
+
+/** The start of a STATE. The state of the engine follows it. */
+typedef struct {
+    uint32_t session; /* of the receiver */
+    uint16_t attempt; /* as in a notice */
+    int leads;        /* 1: the state of a leader, over a live edge. 0: it restores the edge */
+} p2pi_state_prefix;
+
+enum { P2PI_STATE_PREFIX_BYTES = 8 };
+
+void p2pi_state_prefix_write(uint8_t out[P2PI_STATE_PREFIX_BYTES], const p2pi_state_prefix *prefix);
+/** len: of the whole payload. */
+p2p_status p2pi_state_prefix_read(const uint8_t *bytes, size_t len, p2pi_state_prefix *out);
+
+/** ALIVE. An empty payload means that all members are 0. */
+typedef struct {
+    uint16_t queue;   /* length of the queue of nodes that wait for the receiver */
+    int waits;        /* the sender waits for a neighbour */
+    uint32_t work_ms; /* milliseconds that the sender works between two waits */
+} p2pi_heartbeat;
+
+size_t p2pi_heartbeat_write(uint8_t *out, const p2pi_heartbeat *heartbeat);
+p2p_status p2pi_heartbeat_read(const uint8_t *bytes, size_t len, p2pi_heartbeat *out);
+
+/** ASK: the first byte is the number of other open requests of the sender. The encoded vector follows. */
+enum { P2PI_REQUEST_PREFIX_BYTES = 1 };
 
 /** EDGE: the larger version wins. */
 typedef struct {

@@ -18,7 +18,7 @@
 #include <p2popt/vector.h>
 #include <stdint.h>
 
-enum { P2PI_HEADER_BYTES = 64, P2PI_PROTOCOL = 4 };
+enum { P2PI_HEADER_BYTES = 64, P2PI_PROTOCOL = 5 };
 
 typedef enum {
     P2PI_HELLO = 1,      /* the settings of the sender (hello.h) */
@@ -32,19 +32,19 @@ typedef enum {
     P2PI_OFFER,          /* proposes to restore the edge in the round of the header */
     P2PI_STATE,          /* references and common state. sequence: number of the next vector */
     P2PI_EDGE,           /* flooded: an edge of the swarm has failed or was restored */
-    P2PI_ALIVE,   /* sign of life. sequence: as for STATE. slot: length of the queue that waits for the receiver */
-    P2PI_SKIP,    /* flooded: rounds that all nodes skip */
-    P2PI_BYE,     /* last message of the sender, with the reason of its end */
-    P2PI_ENQUIRY, /* request for the health of the receiver, from any member */
-    P2PI_ACCOUNT, /* its reply, as text */
-    P2PI_ASK,     /* request of a pairwise exchange, with a vector. slot: open requests of the sender */
-    P2PI_ANSWER,  /* its reply: the displacement of the sender. Empty: the request is declined */
-    P2PI_WANT,    /* request for the model of the receiver (node/agreement/model_transfer.h) */
-    P2PI_MODEL,   /* its reply */
-    P2PI_SET,     /* changed options (node/agreement/option_changes.h) */
-    P2PI_MEAN,    /* contributions to means over the swarm (node/agreement/means.h) */
-    P2PI_CHECK,   /* a wave of an optimality check (node/agreement/optimality.h) */
-    P2PI_PROPOSE, /* numbers to agree on, with a robust aggregator (node/byzantine/proposals.h) */
+    P2PI_ALIVE,          /* sign of life. sequence: as for STATE */
+    P2PI_SKIP,           /* flooded: rounds that all nodes skip */
+    P2PI_BYE,            /* last message of the sender, with the reason of its end */
+    P2PI_ENQUIRY,        /* request for the health of the receiver, from any member */
+    P2PI_ACCOUNT,        /* its reply, as text */
+    P2PI_ASK,            /* request of a pairwise exchange, with a vector */
+    P2PI_ANSWER,         /* its reply: the displacement of the sender. Empty: the request is declined */
+    P2PI_WANT,           /* request for the model of the receiver (node/agreement/model_transfer.h) */
+    P2PI_MODEL,          /* its reply */
+    P2PI_SET,            /* changed options (node/agreement/option_changes.h) */
+    P2PI_MEAN,           /* contributions to means over the swarm (node/agreement/means.h) */
+    P2PI_CHECK,          /* a wave of an optimality check (node/agreement/optimality.h) */
+    P2PI_PROPOSE,        /* numbers to agree on, with a robust aggregator (node/byzantine/proposals.h) */
     P2PI_ALIGN,   /* digest of the model of a root, and the model if it differs (node/byzantine/model_sync.h) */
     P2PI_COLUMNS, /* names, levels and sums of the columns (node/agreement/column_statistics.h) */
     P2PI_MISSING, /* flooded: unconfirmed notice that a node was missing (node/membership/missing.h) */
@@ -66,7 +66,7 @@ typedef struct {
     uint64_t fingerprint;
     uint32_t sender, session, round;
     uint8_t stage, doublings; /* of DATA: the hop, and the number of doublings of the quantiser's range */
-    uint16_t slot;
+    uint16_t slot;            /* of DATA: its number among the messages of the hop */
     uint64_t sequence, dim;
     size_t payload; /* bytes after the header */
     uint32_t calm, stop;

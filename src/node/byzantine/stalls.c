@@ -99,26 +99,26 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
 }
 
 void
-p2pi_stalls_describe(const p2pi_stalls *self, p2pi_header *alive)
+p2pi_stalls_describe(const p2pi_stalls *self, p2pi_heartbeat *heartbeat)
 {
-    alive->stage = self->waited_at == self->ticked_at;
-    alive->dim = (uint64_t)(1e3 * self->work);
+    heartbeat->waits = self->waited_at == self->ticked_at;
+    heartbeat->work_ms = (uint32_t)fmin(1e3 * self->work, UINT32_MAX);
 }
 
 void
-p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *alive)
+p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi_heartbeat *heartbeat)
 {
-    const p2pi_header *h = &alive->header;
-    account *a = &self->of[alive->from];
+    const p2pi_header *h = &message->header;
+    account *a = &self->of[message->from];
 
-    if (self->node->edges[alive->from].standing == P2PI_AWAITED && h->round < self->node->round &&
+    if (self->node->edges[message->from].standing == P2PI_AWAITED && h->round < self->node->round &&
         h->round > a->reached) {
         a->reached = h->round;
         a->catches_up = 1;
     }
-    if (h->stage == 0)
+    if (!heartbeat->waits)
         return;
-    a->work = 1e-3 * (double)h->dim;
+    a->work = 1e-3 * heartbeat->work_ms;
     a->excused = 1;
 }
 

@@ -32,10 +32,10 @@ void p2pi_stalls_start(p2pi_stalls *self);
 void p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout);
 /** The neighbour is among the last f at this tick. Returns P2PI_LOST, P2PI_POSTPONED or no change. */
 p2pi_change p2pi_stalls_lags(p2pi_stalls *self, size_t i);
-/** Complete a sign of life: `stage` is 1 if this node waits, and `dim` is its work in milliseconds. */
-void p2pi_stalls_describe(const p2pi_stalls *self, p2pi_header *alive);
-/** Read these fields. */
-void p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *alive);
+/** Set `waits` and `work_ms` of a heartbeat of this node. */
+void p2pi_stalls_describe(const p2pi_stalls *self, p2pi_heartbeat *heartbeat);
+/** Process the heartbeat of a neighbour. */
+void p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi_heartbeat *heartbeat);
 /** A neighbour that lagged was dropped. Returns 1 if its debt has reached the limit. */
 int p2pi_stalls_dropped(p2pi_stalls *self, size_t i);
 int p2pi_stalls_has_debt(const p2pi_stalls *self, size_t i);

@@ -1,6 +1,5 @@
 #include "node/core/inbox.h"
 
-#include "base/cursor.h"
 #include "node/core/zstd_payload.h"
 #include "wire/short_header.h"
 
@@ -190,14 +189,14 @@ p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message)
     message->packet = NULL;
 }
 
-/* A state that restores an edge sets the sequence number. The state of a leader has stage 1, and uses one up. */
+/* A state that restores an edge sets the sequence number. The state of a leader uses one up. */
 static p2pi_change
-sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, int follows)
+sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, int leads, int follows)
 {
     const p2pi_edge_state *edge = &self->node->edges[i];
     queue *q = &self->of[i];
 
-    if (h->stage != 0) {
+    if (leads) {
         if (!follows || edge->standing != P2PI_LIVE || h->sequence < q->sequence)
             return P2PI_NO_CHANGE;
         if (h->sequence > q->sequence)
@@ -217,16 +216,15 @@ p2pi_change
 p2pi_inbox_keep_state(p2pi_inbox *self, p2pi_node_message *message, int follows)
 {
     const p2pi_header *h = &message->header;
-    p2pi_reader r = p2pi_reader_of(message->payload, h->payload);
-    const uint32_t session = (uint32_t)p2pi_read_uint(&r, P2PI_SESSION_BYTES);
     queue *q = &self->of[message->from];
+    p2pi_state_prefix prefix;
     p2pi_change change;
 
-    if (r.failed)
-        return p2pi_because(P2PI_INVALID, "state of %zu bytes: too short", h->payload);
-    if (session != self->node->session || h->slot != self->node->edges[message->from].attempt)
+    if (p2pi_state_prefix_read(message->payload, h->payload, &prefix) != P2P_OK)
+        return P2PI_INVALID;
+    if (prefix.session != self->node->session || prefix.attempt != self->node->edges[message->from].attempt)
         return P2PI_NO_CHANGE;
-    if ((change = sequence_state(self, message->from, h, follows)) != P2PI_ACCEPTED)
+    if ((change = sequence_state(self, message->from, h, prefix.leads, follows)) != P2PI_ACCEPTED)
         return change;
     p2pi_packet_release(self->node, &q->state);
     q->state = message->packet;

@@ -1,6 +1,5 @@
 #include "node/core/outbox.h"
 
-#include "base/cursor.h"
 #include "node/core/zstd_payload.h"
 #include "wire/short_header.h"
 
@@ -154,30 +153,24 @@ p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t
 void
 p2pi_outbox_notice(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason)
 {
-    p2pi_notice notice = { .session = self->node->sessions[i].number };
+    p2pi_notice notice = { .session = self->node->sessions[i].number, .attempt = self->node->edges[i].attempt };
     uint8_t bytes[P2PI_CONTROL_MAX];
-    p2pi_header h;
 
     snprintf(notice.reason, sizeof notice.reason, "%s", reason);
-    h = p2pi_outbox_header(self, kind, round, p2pi_notice_write(bytes, &notice));
-    h.slot = self->node->edges[i].attempt;
-    p2pi_outbox_send(self, i, p2pi_outbox_packet(self, &h, bytes));
+    p2pi_outbox_control(self, i, kind, round, bytes, p2pi_notice_write(bytes, &notice));
 }
 
 p2pi_packet *
 p2pi_outbox_state(p2pi_outbox *self, size_t i, size_t len)
 {
-    p2pi_header h = p2pi_outbox_header(self, P2PI_STATE, self->node->round, P2PI_SESSION_BYTES + len);
-    p2pi_packet *packet;
+    const p2pi_edge_state *edge = &self->node->edges[i];
+    const p2pi_state_prefix prefix = { self->node->sessions[i].number, edge->attempt, edge->standing == P2PI_LIVE };
+    const p2pi_header h = p2pi_outbox_header(self, P2PI_STATE, self->node->round, P2PI_STATE_PREFIX_BYTES + len);
+    p2pi_packet *packet = p2pi_outbox_packet(self, &h, NULL);
 
-    h.slot = self->node->edges[i].attempt;
-    h.stage = self->node->edges[i].standing == P2PI_LIVE;
     self->previous = P2PI_NEVER;
-    if ((packet = p2pi_outbox_packet(self, &h, NULL)) != NULL) {
-        p2pi_writer w = p2pi_writer_of(packet->bytes + P2PI_HEADER_BYTES, P2PI_SESSION_BYTES);
-
-        p2pi_write_uint(&w, self->node->sessions[i].number, P2PI_SESSION_BYTES);
-    }
+    if (packet != NULL)
+        p2pi_state_prefix_write(packet->bytes + P2PI_HEADER_BYTES, &prefix);
     return packet;
 }
 

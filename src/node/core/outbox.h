@@ -33,7 +33,7 @@ void p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, s
 void p2pi_outbox_notice(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason);
 
 /** Offset of the state in a STATE packet. */
-enum { P2PI_STATE_AT = P2PI_HEADER_BYTES + P2PI_SESSION_BYTES };
+enum { P2PI_STATE_AT = P2PI_HEADER_BYTES + P2PI_STATE_PREFIX_BYTES };
 /** Make a STATE packet with space for len bytes of state, or return NULL. */
 p2pi_packet *p2pi_outbox_state(p2pi_outbox *self, size_t i, size_t len);
 

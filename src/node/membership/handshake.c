@@ -120,11 +120,11 @@ p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running)
 static void
 refuse(p2pi_handshake *self, uint32_t session)
 {
-    p2pi_notice notice = { .session = session, .end = self->node->phase == P2PI_RUNNING };
+    p2pi_refusal refusal = { .session = session, .running = self->node->phase == P2PI_RUNNING };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    snprintf(notice.reason, sizeof notice.reason, "%s", p2p_last_error());
-    p2pi_outbox_reply(self->outbox, P2PI_REFUSE, bytes, p2pi_notice_write(bytes, &notice));
+    snprintf(refusal.reason, sizeof refusal.reason, "%s", p2p_last_error());
+    p2pi_outbox_reply(self->outbox, P2PI_REFUSE, bytes, p2pi_refusal_write(bytes, &refusal));
 }
 
 p2p_status

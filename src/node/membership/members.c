@@ -182,18 +182,18 @@ make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, int be
 }
 
 static int
-is_outdated(const p2pi_edge_state *edge, const p2pi_header *h)
+is_outdated(const p2pi_edge_state *edge, const p2pi_notice *notice)
 {
-    return (int16_t)(h->slot - edge->attempt) < 0;
+    return (int16_t)(notice->attempt - edge->attempt) < 0;
 }
 
 static p2pi_change
-check_late(p2pi_members *self, size_t i, const p2pi_header *h, const char *reason)
+check_late(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_notice *notice)
 {
     const uint32_t named = self->of[i].named = named_round(self, i);
 
-    if (self->node->phase != P2PI_RUNNING || !is_outdated(&self->edges[i], h))
-        return p2pi_takes_part(self->node, i) ? p2pi_because(P2PI_CLOSED, "it dropped this node: %s", reason)
+    if (self->node->phase != P2PI_RUNNING || !is_outdated(&self->edges[i], notice))
+        return p2pi_takes_part(self->node, i) ? p2pi_because(P2PI_CLOSED, "it dropped this node: %s", notice->reason)
                                               : P2PI_ACCEPTED;
     if (!leads(self, i) || named == P2PI_NEVER)
         return P2PI_NO_CHANGE;
@@ -206,37 +206,34 @@ check_late(p2pi_members *self, size_t i, const p2pi_header *h, const char *reaso
 }
 
 static p2pi_change
-check_offer(const p2pi_members *self, size_t i, const p2pi_header *h)
+check_offer(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_notice *notice)
 {
     const p2pi_edge_state *edge = &self->edges[i];
     const int up = p2pi_takes_part(self->node, i);
 
-    if (is_outdated(edge, h) || (h->slot == edge->attempt && (up || edge->restore == h->round)))
+    if (is_outdated(edge, notice) || (notice->attempt == edge->attempt && (up || edge->restore == h->round)))
         return P2PI_NO_CHANGE;
     return up ? p2pi_because(P2PI_CLOSED, "it restarts the edge") : P2PI_ACCEPTED;
 }
 
 p2pi_change
-p2pi_members_check(p2pi_members *self, const p2pi_node_message *message)
+p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice)
 {
     const uint32_t last = (uint32_t)self->node->values->rounds;
     const p2pi_header *h = &message->header;
-    p2pi_notice notice;
 
-    if (p2pi_notice_read(message->payload, h->payload, &notice) != P2P_OK)
-        return P2PI_INVALID;
     if (h->kind == P2PI_OFFER && (leads(self, message->from) || h->round >= last))
         return p2pi_because(P2PI_INVALID,
                             "an offer of round %u by node %u: expected a round below %u and a rank below %u",
                             h->round, h->sender, last, self->node->rank);
-    if (notice.session != self->node->session)
+    if (notice->session != self->node->session)
         return P2PI_NO_CHANGE;
-    return h->kind == P2PI_LATE ? check_late(self, message->from, h, notice.reason)
-                                : check_offer(self, message->from, h);
+    return h->kind == P2PI_LATE ? check_late(self, message->from, h, notice)
+                                : check_offer(self, message->from, h, notice);
 }
 
 void
-p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, int begun)
+p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice, int begun)
 {
     const size_t i = message->from;
     const p2pi_header *h = &message->header;
@@ -244,7 +241,7 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, int
 
     if (h->kind == P2PI_LATE && edge->standing != P2PI_ABSENT)
         return;
-    edge->attempt = h->slot;
+    edge->attempt = notice->attempt;
     edge->restore = P2PI_NEVER;
     if (leads(self, i))
         make_offer(self, i, h->round, self->of[i].named, begun);
@@ -278,7 +275,7 @@ confirms(const p2pi_members *self, size_t i, const farewell *a)
 }
 
 int
-p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_notice *bye, uint32_t round)
+p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t round)
 {
     size_t count = 0;
 

@@ -33,14 +33,15 @@ void p2pi_members_greeted(p2pi_members *self, size_t i, int restarted);
 /** Send a LATE message if the edge is down and has no restore round. */
 void p2pi_members_invite(p2pi_members *self, size_t i);
 /** Check a LATE or an OFFER. P2PI_ACCEPTED or P2PI_CLOSED: apply the change, then call p2pi_members_negotiate. */
-p2pi_change p2pi_members_check(p2pi_members *self, const p2pi_node_message *message);
+p2pi_change p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice);
 /** Offer, accept or decline a restore round. begun: the current round has begun. */
-void p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, int begun);
+void p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice,
+                            int begun);
 /** An awaited neighbour has sent a sign of life instead of its state. P2PI_LOST: the state will not arrive. */
 p2pi_change p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *alive);
 
 /** Record the bye of a neighbour. Returns 1 if f + 1 neighbours have ended in the same way. */
-int p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_notice *bye, uint32_t round);
+int p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t round);
 
 /**
  * No neighbour takes part: pause until one rejoins. Call this again at each tick of the pause.

@@ -31,14 +31,14 @@ static void
 send_bye(p2pi_machine *self)
 {
     const char *message = p2pi_machine_look(self).message;
-    p2pi_notice bye = { .end = (int)self->end.reason, .status = self->end.status };
+    p2pi_bye bye = { .end = (int)self->end.reason, .status = self->end.status };
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len;
 
     if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
         p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
     p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
-    len = p2pi_notice_write(bytes, &bye);
+    len = p2pi_bye_write(bytes, &bye);
     if (self->means != NULL)
         p2pi_means_send(self->means, 0);
     for (size_t i = 0; i < self->node.near.degree; i++)
@@ -48,7 +48,7 @@ send_bye(p2pi_machine *self)
 
 /* The error always names a node, so that it does not look like a failure of this one. */
 static p2p_status
-failure_of(const p2pi_notice *bye, uint32_t sender)
+failure_of(const p2pi_bye *bye, uint32_t sender)
 {
     if (strncmp(bye->reason, "node ", 5) == 0)
         return p2p_fail((p2p_status)bye->status, "%s", bye->reason);
@@ -246,7 +246,7 @@ p2pi_ending_has_served(const p2pi_machine *self)
 
 /* Returns 1 if the bye claims that the run of all nodes is over before its last round. */
 static int
-claims_early_end(const p2pi_machine *self, const p2pi_notice *bye, uint32_t round)
+claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
 {
     return bye->status == P2P_EDIVERGED || bye->end == P2P_END_TOLERANCE ||
            (bye->end == P2P_END_ROUNDS && !self->mode->asynchronous && round < self->node.values->rounds);
@@ -256,10 +256,10 @@ p2pi_change
 p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_edge_state *edge = &self->node.edges[message->from];
-    p2pi_notice bye;
+    p2pi_bye bye;
     int confirmed;
 
-    if (p2pi_notice_read(message->payload, message->header.payload, &bye) != P2P_OK)
+    if (p2pi_bye_read(message->payload, message->header.payload, &bye) != P2P_OK)
         return P2PI_INVALID;
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
     if (!confirmed && claims_early_end(self, &bye, message->header.round))

@@ -73,12 +73,12 @@ take_welcome(p2pi_machine *self, p2pi_node_message *message)
 static p2pi_change
 take_refusal(p2pi_machine *self, p2pi_node_message *message)
 {
-    p2pi_notice notice;
+    p2pi_refusal refusal;
 
-    if (p2pi_notice_read(message->payload, message->header.payload, &notice) != P2P_OK)
+    if (p2pi_refusal_read(message->payload, message->header.payload, &refusal) != P2P_OK)
         return P2PI_INVALID;
-    if (notice.session == self->node.session && !self->node.sessions[message->from].welcomed)
-        p2pi_starting_refused(self, message->from, notice.end, notice.reason);
+    if (refusal.session == self->node.session && !self->node.sessions[message->from].welcomed)
+        p2pi_starting_refused(self, message->from, refusal.running, refusal.reason);
     return P2PI_NO_CHANGE;
 }
 
@@ -194,10 +194,14 @@ take_paced(p2pi_machine *self, p2pi_node_message *message)
 static p2pi_change
 take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
 {
-    self->node.waiting = p2pi_failure_detector_waiter(self->failure_detector, message->from, message->header.slot);
+    p2pi_heartbeat heartbeat;
+
+    if (p2pi_heartbeat_read(message->payload, message->header.payload, &heartbeat) != P2P_OK)
+        return P2PI_INVALID;
+    self->node.waiting = p2pi_failure_detector_waiter(self->failure_detector, message->from, heartbeat.queue);
     p2pi_round_skip_note(self->round_skip, message);
     if (self->stalls != NULL)
-        p2pi_stalls_take(self->stalls, message);
+        p2pi_stalls_take(self->stalls, message, &heartbeat);
     return self->node.edges[message->from].standing == P2PI_AWAITED ? p2pi_members_overdue(self->members, message)
                                                                     : p2pi_inbox_alive(self->inbox, message);
 }
@@ -212,8 +216,12 @@ has_begun_round(const p2pi_machine *self)
 static p2pi_change
 take_notice(p2pi_machine *self, p2pi_node_message *message)
 {
-    const p2pi_change change = p2pi_members_check(self->members, message);
+    p2pi_notice notice;
+    p2pi_change change;
 
+    if (p2pi_notice_read(message->payload, message->header.payload, &notice) != P2P_OK)
+        return P2PI_INVALID;
+    change = p2pi_members_check(self->members, message, &notice);
     if (change != P2PI_ACCEPTED && change != P2PI_CLOSED)
         return change;
     p2pi_changes_apply(self, message->from, change);
@@ -221,7 +229,7 @@ take_notice(p2pi_machine *self, p2pi_node_message *message)
         p2pi_round_skip_note(self->round_skip, message);
     if (self->node.phase == P2PI_RUNNING &&
         (message->header.kind == P2PI_OFFER || p2pi_round_skip_can_reach(self->round_skip, message->from)))
-        p2pi_members_negotiate(self->members, message, has_begun_round(self));
+        p2pi_members_negotiate(self->members, message, &notice, has_begun_round(self));
     else if (self->node.phase < P2PI_JOINING)
         p2pi_starting_behind(self, message->from);
     return P2PI_NO_CHANGE;

@@ -3,6 +3,7 @@
 #include <p2popt/random.h>
 
 #include <math.h>
+#include <string.h>
 
 enum { OPEN_MAX = 40 };            /* open requests; another one would move the nodes by 2^-41 of their distance */
 enum { NOT_YET, IN_ROUNDS, DONE }; /* first values of the count */
@@ -127,21 +128,33 @@ draw_partner(const p2pi_pairwise *self)
 
 /* ---- requests and replies */
 
+static p2pi_packet *
+pack_request(p2pi_pairwise *self, const uint8_t *bytes, size_t len)
+{
+    const p2pi_header h =
+        p2pi_outbox_header(self->outbox, P2PI_ASK, self->node->round, P2PI_REQUEST_PREFIX_BYTES + len);
+    p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &h, NULL);
+
+    if (packet == NULL)
+        return NULL;
+    packet->bytes[P2PI_HEADER_BYTES] = (uint8_t)count_open(self);
+    memcpy(packet->bytes + P2PI_HEADER_BYTES + P2PI_REQUEST_PREFIX_BYTES, bytes, len);
+    return packet;
+}
+
 size_t
 p2pi_pairwise_request(p2pi_pairwise *self, const uint8_t *bytes, size_t len)
 {
     const size_t i = draw_partner(self);
-    p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_ASK, self->node->round, len);
 
     if (i == P2PI_NOBODY)
         return P2PI_NOBODY;
     self->vectors++;
     self->extra += self->finished != P2P_END_NONE;
-    h.slot = (uint16_t)count_open(self);
-    if (!p2pi_outbox_send(self->outbox, i, p2pi_outbox_packet(self->outbox, &h, bytes)))
+    if (!p2pi_outbox_send(self->outbox, i, pack_request(self, bytes, len)))
         return i;
     self->of[i].open = 1;
-    self->of[i].round = h.round;
+    self->of[i].round = self->node->round;
     self->of[i].sent_at = self->node->now;
     self->latest = &self->of[i];
     return P2PI_NOBODY;
@@ -157,9 +170,9 @@ p2pi_pairwise_take(p2pi_pairwise *self, const p2pi_node_message *message)
     p->count = h->calm;
     if (h->kind == P2PI_ASK) {
         const int crossed = p->open && self->node->rank < h->sender;
+        const int open = message->payload[0];
 
-        return p2pi_takes_part(self->node, message->from) && h->slot < OPEN_MAX && !crossed ? ldexp(0.5, -h->slot)
-                                                                                            : 0;
+        return p2pi_takes_part(self->node, message->from) && open < OPEN_MAX && !crossed ? ldexp(0.5, -open) : 0;
     }
     if (h->kind != P2PI_ANSWER || !p->open || h->round != p->round)
         return 0;

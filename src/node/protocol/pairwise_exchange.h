@@ -31,7 +31,7 @@ double p2pi_pairwise_due(const p2pi_pairwise *self);
 /** Send a request to a random neighbour, if one is free. Returns the neighbour if that fails, else P2PI_NOBODY. */
 size_t p2pi_pairwise_request(p2pi_pairwise *self, const uint8_t *bytes, size_t len);
 /**
- * Process the header of a request, a reply or a sign of life.
+ * Process a request, a reply or a sign of life, except for its vector. A request must have its prefix.
  *
  * @return the fraction of the distance by which a request moves this node, or 1 for a reply. 0: the node does not move.
  */

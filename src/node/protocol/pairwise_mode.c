@@ -42,8 +42,9 @@ reply(p2pi_machine *self, const p2pi_node_message *request, double share)
 
     if (packet == NULL)
         return P2P_ENOMEM;
-    st = p2pi_engine_meet(self->engine, share, request->payload, request->header.payload,
-                          packet->bytes + P2PI_HEADER_BYTES, &len);
+    st = p2pi_engine_meet(self->engine, share, request->payload + P2PI_REQUEST_PREFIX_BYTES,
+                          request->header.payload - P2PI_REQUEST_PREFIX_BYTES, packet->bytes + P2PI_HEADER_BYTES,
+                          &len);
     if (st == P2P_OK && len == h.payload) {
         p2pi_outbox_send(self->outbox, request->from, packet);
         return P2P_OK;
@@ -66,9 +67,12 @@ p2pi_change
 p2pi_pairwise_mode_take(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_header *h = &message->header;
-    const double share = p2pi_pairwise_take(self->pairwise, message);
+    double share;
     p2p_status st;
 
+    if (h->kind == P2PI_ASK && h->payload < P2PI_REQUEST_PREFIX_BYTES)
+        return p2pi_because(P2PI_INVALID, "a pairwise request without a payload");
+    share = p2pi_pairwise_take(self->pairwise, message);
     if (self->node.phase == P2PI_RUNNING && (h->flags & P2PI_FLAG_ASKED))
         p2pi_pairwise_finish(self->pairwise, 1);
     if (share == 0)

@@ -116,16 +116,16 @@ count_missing(const p2pi_machine *self)
     return missing;
 }
 
-/* The slot is the length of the queue that waits for the receiver. */
 static void
 send_sign_of_life(p2pi_machine *self, size_t i)
 {
-    p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_ALIVE, self->node.round, 0);
+    p2pi_heartbeat heartbeat = { .queue = (uint16_t)(is_missing(self, i) ? 1 + self->node.waiting : 0) };
+    uint8_t bytes[P2PI_CONTROL_MAX];
 
-    h.slot = (uint16_t)(is_missing(self, i) ? 1 + self->node.waiting : 0);
     if (self->stalls != NULL)
-        p2pi_stalls_describe(self->stalls, &h);
-    p2pi_outbox_send(self->outbox, i, p2pi_outbox_packet(self->outbox, &h, NULL));
+        p2pi_stalls_describe(self->stalls, &heartbeat);
+    p2pi_outbox_control(self->outbox, i, P2PI_ALIVE, self->node.round, bytes,
+                        p2pi_heartbeat_write(bytes, &heartbeat));
 }
 
 /* Nodes begin at different times, and the first rounds have no measured timeouts. A queue may be in later rounds. */

@@ -314,26 +314,25 @@ problem_with_constants(void *user, size_t rank, p2p_problem **problem)
 static void
 send_forged(p2pi_machine *m, control_tactic tactic)
 {
-    const p2pi_notice diverged = { .end = P2P_END_FAILED, .status = P2P_EDIVERGED, .reason = "node 2: false" };
-    const p2pi_notice ended = { .end = P2P_END_TOLERANCE };
+    const p2pi_bye diverged = { .end = P2P_END_FAILED, .status = P2P_EDIVERGED, .reason = "node 2: false" };
+    const p2pi_bye ended = { .end = P2P_END_TOLERANCE };
     const p2pi_skip skip = { m->node.round + 4, LAST - 1 };
 
     for (size_t i = 0; i < m->node.near.degree; i++) {
         uint8_t bytes[P2PI_CONTROL_MAX];
 
         if (tactic == DIVERGED)
-            p2pi_outbox_control(m->outbox, i, P2PI_BYE, m->node.round, bytes, p2pi_notice_write(bytes, &diverged));
+            p2pi_outbox_control(m->outbox, i, P2PI_BYE, m->node.round, bytes, p2pi_bye_write(bytes, &diverged));
         else if (tactic == ENDED)
-            p2pi_outbox_control(m->outbox, i, P2PI_BYE, m->node.round + 3, bytes, p2pi_notice_write(bytes, &ended));
+            p2pi_outbox_control(m->outbox, i, P2PI_BYE, m->node.round + 3, bytes, p2pi_bye_write(bytes, &ended));
         else if (tactic == SKIP)
             p2pi_outbox_control(m->outbox, i, P2PI_SKIP, m->node.round, bytes, p2pi_skip_write(bytes, &skip));
         else if (tactic == OFFER) {
-            const p2pi_notice notice = { .session = m->node.sessions[i].number };
+            const p2pi_notice notice = { .session = m->node.sessions[i].number,
+                                         .attempt = m->node.edges[i].attempt + 1 };
             const p2pi_kind kind = m->node.rank < m->node.near.peers[i] ? P2PI_OFFER : P2PI_LATE;
-            p2pi_header h = p2pi_outbox_header(m->outbox, kind, LAST - 5, p2pi_notice_write(bytes, &notice));
 
-            h.slot = m->node.edges[i].attempt + 1;
-            p2pi_outbox_send(m->outbox, i, p2pi_outbox_packet(m->outbox, &h, bytes));
+            p2pi_outbox_control(m->outbox, i, kind, LAST - 5, bytes, p2pi_notice_write(bytes, &notice));
         }
     }
     if (tactic == STOP)

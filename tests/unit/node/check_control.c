@@ -293,14 +293,12 @@ END_TEST
 /* ---- other messages */
 
 static void
-send_notice(p2pi_machine *m, size_t i, p2pi_kind kind, uint32_t round, int end)
+send_notice(p2pi_machine *m, size_t i, p2pi_kind kind, uint32_t round)
 {
-    const p2pi_notice notice = { .session = m->node.sessions[i].number, .end = end };
+    const p2pi_notice notice = { .session = m->node.sessions[i].number, .attempt = 9 };
     uint8_t bytes[P2PI_CONTROL_MAX];
-    p2pi_header h = p2pi_outbox_header(m->outbox, kind, round, p2pi_notice_write(bytes, &notice));
 
-    h.slot = 9;
-    p2pi_outbox_send(m->outbox, i, p2pi_outbox_packet(m->outbox, &h, bytes));
+    p2pi_outbox_control(m->outbox, i, kind, round, bytes, p2pi_notice_write(bytes, &notice));
 }
 
 /* The link of the attacker passes its messages to `tamper`, which returns 0 to withhold one. */
@@ -347,8 +345,9 @@ only_signs_of_life(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
     (void)neighbour, (void)payload;
     if ((stalls |= h->kind == stalled)) {
+        h->payload = h->kind == P2PI_ALIVE ? h->payload : 0;
         h->kind = P2PI_ALIVE;
-        h->sequence = h->payload = 0;
+        h->sequence = 0;
     }
     return 1;
 }
@@ -422,11 +421,15 @@ delay_vectors(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, doubl
 static int
 feign_waiting(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
-    (void)neighbour, (void)payload;
+    p2pi_heartbeat heartbeat;
+
+    (void)neighbour;
     if (h->kind == P2PI_ALIVE) {
+        ck_ok(p2pi_heartbeat_read(payload, h->payload, &heartbeat));
+        heartbeat.waits = stall.excuses;
+        heartbeat.work_ms = UINT32_MAX;
+        h->payload = p2pi_heartbeat_write(payload, &heartbeat);
         h->sequence = 0;
-        h->dim = UINT64_MAX;
-        h->stage = (uint8_t)stall.excuses;
     }
     return 1;
 }
@@ -462,12 +465,12 @@ static int
 false_welcome(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
     const p2pi_welcome welcome = { 1, P2PI_AGREE_PHASES, { { P2PI_AGREED_DIGEST + 2, { 1e-9 } }, { 1, { 7 } } } };
-    const p2pi_notice refusal = { .session = 1, .end = 1 };
+    const p2pi_refusal refusal = { .session = 1, .running = 1 };
 
     if (h->kind != P2PI_WELCOME)
         return 1;
     h->kind = neighbour % 2 ? P2PI_REFUSE : P2PI_WELCOME;
-    h->payload = neighbour % 2 ? p2pi_notice_write(payload, &refusal) : p2pi_welcome_write(payload, &welcome);
+    h->payload = neighbour % 2 ? p2pi_refusal_write(payload, &refusal) : p2pi_welcome_write(payload, &welcome);
     return 1;
 }
 
@@ -489,7 +492,7 @@ START_TEST(one_offer_skips_no_rounds)
     ck_ok(p2pi_sim_run_revive(run, 4));
     while (step_until(4, 1))
         if (machine(4)->node.phase == P2PI_JOINING)
-            send_notice(machine(0), 3, P2PI_OFFER, ROUNDS - 1, 0);
+            send_notice(machine(0), 3, P2PI_OFFER, ROUNDS - 1);
     finish(&settings[3]);
     expect_unharmed(&settings[3], ROUNDS - 20, 1e-6);
 }
@@ -753,7 +756,7 @@ START_TEST(a_root_that_rejoins_gets_the_common_model)
     start(&s, "trimmed-mean:f=1", NULL);
     while (step_until(4, 10))
         continue;
-    send_notice(machine(4), 0, P2PI_LATE, 10, 0);
+    send_notice(machine(4), 0, P2PI_LATE, 10);
     finish(&s);
     ck_log(&out, "node 4 is back");
     ck_assert_double_eq(spread_of(&out, 5), 0);

@@ -1,6 +1,7 @@
 /* Whole swarms on the simulated network: results, determinism, and every kind of fault. */
 #include "base/option_value.h"
 #include "method/method_family.h"
+#include "node/protocol/message_kinds.h"
 #include "node/protocol/recording.h"
 #include "swarms.h"
 #include "wire/header.h"
@@ -111,6 +112,17 @@ START_TEST(asynchronous_runs_end_in_agreement)
 }
 END_TEST
 
+START_TEST(every_kind_has_rules)
+{
+    for (int kind = 1; kind < P2PI_KIND_END; kind++) {
+        const p2pi_kind_rules *rules = &p2pi_message_kinds[kind];
+
+        ck_assert_msg(rules->phases != 0 && rules->take[0] != NULL && rules->take[1] != NULL, "%s",
+                      p2pi_kind_name(kind));
+    }
+}
+END_TEST
+
 /* A vector that no round expects, from a neighbour: it counts against it, and nothing else happens. */
 START_TEST(an_ask_among_common_rounds_is_bad)
 {
@@ -174,7 +186,7 @@ START_TEST(another_protocol_is_refused_by_name)
     p2pi_machine_health(m, &h, neighbours, 2);
     ck_assert_int_eq(neighbours[0].state, P2P_NEIGHBOUR_CONNECTING);
     ck_assert_int_eq(neighbours[1].state, P2P_NEIGHBOUR_REFUSED);
-    ck_assert_msg(strstr(neighbours[1].why, "message of protocol 5: expected 4") != NULL, "%s", neighbours[1].why);
+    ck_assert_msg(strstr(neighbours[1].why, "message of protocol 6: expected 5") != NULL, "%s", neighbours[1].why);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
@@ -834,7 +846,7 @@ START_TEST(what_cannot_run_is_said)
     } bad[] = {
         { "tcp", "is between processes; within one, use sim or inproc", P2P_ENOTSUP },
         { "smi", "transport \"smi\": unknown; expected one of: tcp, ipc, inproc, sim", P2P_EPARSE },
-        { "sim:latency=-1", "latency=-1: expected a number", P2P_EINVAL },
+        { "sim:latency=-1", "latency=-1: expected a time", P2P_EINVAL },
         { "sim:delay=1", "unknown option \"delay\"; allowed: latency, bandwidth, compute", P2P_EPARSE },
         { "inproc:x=1", "unknown option \"x\"; it has none", P2P_EPARSE },
     };
@@ -875,6 +887,7 @@ sim_suite(void)
     tcase_add_test(runs, identity_compresses_nothing_or_is_refused);
     tcase_add_test(runs, asynchronous_runs_repeat);
     tcase_add_test(runs, asynchronous_runs_end_in_agreement);
+    tcase_add_test(runs, every_kind_has_rules);
     tcase_add_test(runs, an_ask_among_common_rounds_is_bad);
     tcase_add_test(runs, another_protocol_is_refused_by_name);
     tcase_add_test(runs, all_end_together_by_tolerance);

@@ -60,7 +60,7 @@ set_check(uint8_t *bytes)
 START_TEST(header_has_its_layout)
 {
     static const uint8_t expected[P2PI_HEADER_BYTES - 4] = {
-        'P',  '2', 'P',  'O',  4,    6,    1,    1,    0xef, 0xcd, 0xab, 0x89, 0x67, 0x45, 0x23,
+        'P',  '2', 'P',  'O',  5,    6,    1,    1,    0xef, 0xcd, 0xab, 0x89, 0x67, 0x45, 0x23,
         0x01, 7,   0,    0,    0,    0xef, 0xbe, 0xad, 0xde, 0x40, 0x42, 0x0f, 0,    1,    5,
         2,    0,   0x88, 0x77, 0x66, 0x55, 0x44, 0x33, 0x22, 0x11, 50,   0,    0,    0,    0,
         0,    0,   0,    3,    0,    0,    0,    9,    0,    0,    0,    0xff, 0xff, 0xff, 0xff,
@@ -168,12 +168,12 @@ END_TEST
 
 START_TEST(notices_are_cleaned)
 {
-    p2pi_notice n = { 5, 3, P2P_EDIVERGED, "a reason" }, read;
+    p2pi_notice n = { 5, 300, "a reason" }, read;
     uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
     size_t len = p2pi_notice_write(bytes, &n);
 
     ck_ok(p2pi_notice_read(bytes, len, &read));
-    ck_assert(read.session == 5 && read.end == 3 && read.status == P2P_EDIVERGED);
+    ck_assert(read.session == 5 && read.attempt == 300);
     ck_assert_str_eq(read.reason, "a reason");
     bytes[7] = '\n';
     bytes[8] = 0xff;
@@ -182,6 +182,54 @@ START_TEST(notices_are_cleaned)
     ck_ok(p2pi_notice_read(bytes, sizeof bytes, &read));
     ck_assert_uint_eq(strlen(read.reason), P2PI_REASON_MAX);
     ck_fails(p2pi_notice_read(bytes, 5, &read), P2P_EPROTO, "too short");
+}
+END_TEST
+
+START_TEST(refusals_and_byes_read_back)
+{
+    p2pi_refusal refusal;
+    p2pi_bye bye;
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    size_t len = p2pi_refusal_write(bytes, &(p2pi_refusal){ 5, 1, "no" });
+
+    ck_ok(p2pi_refusal_read(bytes, len, &refusal));
+    ck_assert(refusal.session == 5 && refusal.running == 1 && strcmp(refusal.reason, "no") == 0);
+    ck_fails(p2pi_refusal_read(bytes, 4, &refusal), P2P_EPROTO, "too short");
+    len = p2pi_bye_write(bytes, &(p2pi_bye){ 3, P2P_EDIVERGED, "bye" });
+    ck_ok(p2pi_bye_read(bytes, len, &bye));
+    ck_assert(bye.end == 3 && bye.status == P2P_EDIVERGED && strcmp(bye.reason, "bye") == 0);
+    ck_fails(p2pi_bye_read(bytes, 1, &bye), P2P_EPROTO, "too short");
+    bytes[0] = 200;
+    ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "end 200");
+}
+END_TEST
+
+START_TEST(a_state_prefix_reads_back_and_every_cut_is_refused)
+{
+    p2pi_state_prefix read;
+    uint8_t bytes[P2PI_STATE_PREFIX_BYTES + 1] = { 0 };
+
+    p2pi_state_prefix_write(bytes, &(p2pi_state_prefix){ 77, 300, 1 });
+    ck_ok(p2pi_state_prefix_read(bytes, sizeof bytes, &read));
+    ck_assert(read.session == 77 && read.attempt == 300 && read.leads == 1);
+    for (size_t cut = 0; cut < P2PI_STATE_PREFIX_BYTES; cut++)
+        ck_fails(p2pi_state_prefix_read(bytes, cut, &read), P2P_EPROTO, "too short");
+}
+END_TEST
+
+START_TEST(a_heartbeat_is_whole_or_empty)
+{
+    p2pi_heartbeat read;
+    uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
+    const size_t len = p2pi_heartbeat_write(bytes, &(p2pi_heartbeat){ 3, 1, 70000 });
+
+    ck_ok(p2pi_heartbeat_read(bytes, len, &read));
+    ck_assert(read.queue == 3 && read.waits == 1 && read.work_ms == 70000);
+    ck_ok(p2pi_heartbeat_read(bytes, 0, &read));
+    ck_assert(read.queue == 0 && read.waits == 0 && read.work_ms == 0);
+    for (size_t cut = 1; cut < len; cut++)
+        ck_fails(p2pi_heartbeat_read(bytes, cut, &read), P2P_EPROTO, "length");
+    ck_fails(p2pi_heartbeat_read(bytes, len + 1, &read), P2P_EPROTO, "length");
 }
 END_TEST
 
@@ -267,6 +315,9 @@ header_suite(void)
     tcase_add_test(tc, agreement_reads_back_and_every_cut_is_refused);
     tcase_add_test(tc, welcome_reads_back_and_every_cut_is_refused);
     tcase_add_test(tc, notices_are_cleaned);
+    tcase_add_test(tc, refusals_and_byes_read_back);
+    tcase_add_test(tc, a_state_prefix_reads_back_and_every_cut_is_refused);
+    tcase_add_test(tc, a_heartbeat_is_whole_or_empty);
     tcase_add_test(tc, edges_are_checked);
     tcase_add_test(tc, a_short_header_is_read_correctly_or_refused);
     tcase_add_test(tc, a_short_header_has_6_to_18_bytes);
