@@ -26,17 +26,7 @@ typedef struct {
     p2p_vec h, g, v;
 } basic;
 
-static p2p_status
-start(basic *self, p2p_context *m, double factor, double limit, unsigned flags)
-{
-    p2p_status st;
-
-    if ((st = p2p_auto_step(m, factor, limit)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->all, P2P_ALL_REDUCE, flags)) != P2P_OK ||
-        (st = p2pi_restart_start(&self->restart, m, NULL)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->h);
-}
+/* ---- a round */
 
 static p2p_status
 send_operator(void *instance, p2p_context *m)
@@ -67,27 +57,6 @@ whole_step(void *instance, p2p_context *m)
 
 /* ---- extragradient, seg-ra */
 
-static p2p_status
-extra_start(void *self, p2p_context *m)
-{
-    return start(self, m, 0.7, 1, 0);
-}
-
-static p2p_status
-seg_start(void *instance, p2p_context *m)
-{
-    basic *self = instance;
-    p2p_status st = start(self, m, 0.3, 1, P2P_BY_RULE);
-
-    self->has_step2 = !p2p_is_auto(self->step2);
-    if (!self->has_step2)
-        self->step2 = m->step;
-    else if (self->step2 > m->step && self->step2 * m->setting->smoothness >= 1)
-        p2p_warn(m, "method \"%s\": step2=%g is not below 1/L = %g: expect divergence", m->setting->method,
-                 self->step2, 1 / m->setting->smoothness);
-    return st;
-}
-
 static p2p_view
 extra_at_x(void *self, p2p_context *m)
 {
@@ -114,15 +83,6 @@ at_h(void *instance, p2p_context *m)
 }
 
 /* ---- popov, frb */
-
-static p2p_status
-past_start(void *instance, p2p_context *m)
-{
-    basic *self = instance;
-    p2p_status st = start(self, m, 0.4, 0.5, 0);
-
-    return st == P2P_OK ? p2p_vector(m, "g", P2P_COMMON, 0, &self->g) : st;
-}
 
 static int
 is_fresh(const basic *self, const p2p_context *m)
@@ -167,6 +127,63 @@ frb_step(void *instance, p2p_context *m)
 
 /* ---- sgda-ra, m-sgda-ra */
 
+static p2p_status
+sgda_send(void *instance, p2p_context *m)
+{
+    basic *self = instance;
+
+    if (self->v.data == NULL)
+        return send_operator(self, m);
+    if (m->round == 0)
+        p2p_vec_copy(self->v, p2p_view_of(m->g));
+    p2p_vec_axpby(self->v, 1 - self->momentum, p2p_view_of(m->g), self->momentum);
+    return p2p_send(m, self->all, p2p_view_of(self->v));
+}
+
+/* ---- start */
+
+static p2p_status
+start(basic *self, p2p_context *m, double factor, double limit, unsigned flags)
+{
+    p2p_status st;
+
+    if ((st = p2p_auto_step(m, factor, limit)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->all, P2P_ALL_REDUCE, flags)) != P2P_OK ||
+        (st = p2pi_restart_start(&self->restart, m, NULL)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->h);
+}
+
+static p2p_status
+extra_start(void *self, p2p_context *m)
+{
+    return start(self, m, 0.7, 1, 0);
+}
+
+static p2p_status
+seg_start(void *instance, p2p_context *m)
+{
+    basic *self = instance;
+    p2p_status st = start(self, m, 0.3, 1, P2P_BY_RULE);
+
+    self->has_step2 = !p2p_is_auto(self->step2);
+    if (!self->has_step2)
+        self->step2 = m->step;
+    else if (self->step2 > m->step && self->step2 * m->setting->smoothness >= 1)
+        p2p_warn(m, "method \"%s\": step2=%g is not below 1/L = %g: expect divergence", m->setting->method,
+                 self->step2, 1 / m->setting->smoothness);
+    return st;
+}
+
+static p2p_status
+past_start(void *instance, p2p_context *m)
+{
+    basic *self = instance;
+    p2p_status st = start(self, m, 0.4, 0.5, 0);
+
+    return st == P2P_OK ? p2p_vector(m, "g", P2P_COMMON, 0, &self->g) : st;
+}
+
 /* Descent-ascent spirals outwards in a game, unless step < 2 mu (1 - momentum) / (L^2 (1 + momentum)). */
 static p2p_status
 start_descent_ascent(basic *self, p2p_context *m)
@@ -191,19 +208,6 @@ sgda_start(void *instance, p2p_context *m)
     p2p_status st = start_descent_ascent(self, m);
 
     return st == P2P_OK && self->momentum > 0 ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : st;
-}
-
-static p2p_status
-sgda_send(void *instance, p2p_context *m)
-{
-    basic *self = instance;
-
-    if (self->v.data == NULL)
-        return send_operator(self, m);
-    if (m->round == 0)
-        p2p_vec_copy(self->v, p2p_view_of(m->g));
-    p2p_vec_axpby(self->v, 1 - self->momentum, p2p_view_of(m->g), self->momentum);
-    return p2p_send(m, self->all, p2p_view_of(self->v));
 }
 
 /* ---- the tables */

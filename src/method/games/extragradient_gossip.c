@@ -19,21 +19,6 @@ typedef struct {
     p2p_vec h;
 } gossip_eg;
 
-static p2p_status
-start(void *instance, p2p_context *m)
-{
-    gossip_eg *self = instance;
-    const size_t passes = 2 * (size_t)(self->mixes + self->local);
-    const double steps = self->mixes > 0 ? 1 / (double)self->mixes : (double)self->local;
-    p2p_status st;
-
-    p2p_repeat(m, passes);
-    if ((st = p2pi_mixing_step(m, 0.3, 1, steps)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->h);
-}
-
 /* ---- d-eg: each pass mixes once */
 
 static p2p_view
@@ -94,6 +79,25 @@ local_receive(void *instance, p2p_context *m)
 
     return m->pass + 1 == 2 * (size_t)self->local ? p2p_receive(m, self->mix, m->x) : P2P_OK;
 }
+
+/* ---- start */
+
+static p2p_status
+start(void *instance, p2p_context *m)
+{
+    gossip_eg *self = instance;
+    const size_t passes = 2 * (size_t)(self->mixes + self->local);
+    const double steps = self->mixes > 0 ? 1 / (double)self->mixes : (double)self->local;
+    p2p_status st;
+
+    p2p_repeat(m, passes);
+    if ((st = p2pi_mixing_step(m, 0.3, 1, steps)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->h);
+}
+
+/* ---- the tables */
 
 static const p2p_stage d_stages[] = { { d_point, d_send, NULL, d_receive } };
 static const p2p_stage local_stages[] = { { local_point, local_send, NULL, local_receive } };

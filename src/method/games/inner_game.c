@@ -2,54 +2,6 @@
 
 #include <math.h>
 
-/* The difference between the operators limits the outer step size. */
-static p2p_status
-choose_step(p2pi_inner_game *self, p2p_context *m)
-{
-    p2pi_if_auto(&self->delta, m->setting->smoothness);
-    if (p2p_is_auto(m->step) && !(self->delta > 0))
-        return p2p_fail(P2P_EINVAL,
-                        "method \"%s\": step=auto needs delta, or the Lipschitz constant of the operators",
-                        m->setting->method);
-    return p2p_auto_step(m, 1 / (2 * self->delta), 0);
-}
-
-static p2p_status
-choose_inner_steps(p2pi_inner_game *self, p2p_context *m)
-{
-    const double L = m->setting->smoothness, limit = 1 / (L + 1 / m->step);
-
-    if ((p2p_is_auto(self->eta) || self->local == P2P_AUTO_INT) && !(L > 0))
-        return p2p_fail(P2P_EINVAL,
-                        "method \"%s\": eta=auto and local=auto need the Lipschitz constant of the operators",
-                        m->setting->method);
-    if ((self->follows = p2p_is_auto(self->eta)))
-        self->eta = limit / 2;
-    else if (L > 0 && self->eta >= limit)
-        p2p_warn(m, "method \"%s\": eta=%g is not below 1/(L + 1/step) = %g: expect divergence", m->setting->method,
-                 self->eta, limit);
-    /* Without strong monotonicity, the errors of the inner solutions accumulate. */
-    if (self->local == P2P_AUTO_INT)
-        self->local = (int64_t)fmin(1e6, fmax(5, ceil((m->setting->convexity > 0 ? 4 : 16) * (1 + L * m->step))));
-    return P2P_OK;
-}
-
-p2p_status
-p2pi_inner_start(p2pi_inner_game *self, p2p_context *m, const p2p_stage *stages, size_t before, size_t after)
-{
-    p2p_vec *const scratch[] = { &self->base, &self->u, &self->c, &self->h };
-    p2p_status st;
-
-    if ((st = choose_step(self, m)) != P2P_OK || (st = choose_inner_steps(self, m)) != P2P_OK)
-        return st;
-    self->stages = stages;
-    self->before = before;
-    p2p_repeat(m, before + 2 * (size_t)self->local + after);
-    for (size_t i = 0; i < sizeof scratch / sizeof scratch[0] && st == P2P_OK; i++)
-        st = p2p_vector(m, NULL, P2P_SCRATCH, 0, scratch[i]);
-    return st == P2P_OK ? p2p_vector(m, "w", P2P_COMMON, 0, &self->w) : st;
-}
-
 /* ---- the passes of a round */
 
 static p2p_view
@@ -116,8 +68,6 @@ pass_receive(void *self, p2p_context *m)
     return stage(self, m)->receive != NULL ? stage(self, m)->receive(self, m) : P2P_OK;
 }
 
-const p2p_stage p2pi_inner_stages[] = { { pass_point, pass_send, NULL, pass_receive } };
-
 /* ---- messages */
 
 p2p_status
@@ -141,3 +91,59 @@ p2pi_inner_receive(p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p
         p2p_vec_copy(z, h.v);
     return P2P_OK;
 }
+
+/* ---- automatic parameters */
+
+/* The difference between the operators limits the outer step size. */
+static p2p_status
+choose_step(p2pi_inner_game *self, p2p_context *m)
+{
+    p2pi_if_auto(&self->delta, m->setting->smoothness);
+    if (p2p_is_auto(m->step) && !(self->delta > 0))
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": step=auto needs delta, or the Lipschitz constant of the operators",
+                        m->setting->method);
+    return p2p_auto_step(m, 1 / (2 * self->delta), 0);
+}
+
+static p2p_status
+choose_inner_steps(p2pi_inner_game *self, p2p_context *m)
+{
+    const double L = m->setting->smoothness, limit = 1 / (L + 1 / m->step);
+
+    if ((p2p_is_auto(self->eta) || self->local == P2P_AUTO_INT) && !(L > 0))
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": eta=auto and local=auto need the Lipschitz constant of the operators",
+                        m->setting->method);
+    if ((self->follows = p2p_is_auto(self->eta)))
+        self->eta = limit / 2;
+    else if (L > 0 && self->eta >= limit)
+        p2p_warn(m, "method \"%s\": eta=%g is not below 1/(L + 1/step) = %g: expect divergence", m->setting->method,
+                 self->eta, limit);
+    /* Without strong monotonicity, the errors of the inner solutions accumulate. */
+    if (self->local == P2P_AUTO_INT)
+        self->local = (int64_t)fmin(1e6, fmax(5, ceil((m->setting->convexity > 0 ? 4 : 16) * (1 + L * m->step))));
+    return P2P_OK;
+}
+
+/* ---- start */
+
+p2p_status
+p2pi_inner_start(p2pi_inner_game *self, p2p_context *m, const p2p_stage *stages, size_t before, size_t after)
+{
+    p2p_vec *const scratch[] = { &self->base, &self->u, &self->c, &self->h };
+    p2p_status st;
+
+    if ((st = choose_step(self, m)) != P2P_OK || (st = choose_inner_steps(self, m)) != P2P_OK)
+        return st;
+    self->stages = stages;
+    self->before = before;
+    p2p_repeat(m, before + 2 * (size_t)self->local + after);
+    for (size_t i = 0; i < sizeof scratch / sizeof scratch[0] && st == P2P_OK; i++)
+        st = p2p_vector(m, NULL, P2P_SCRATCH, 0, scratch[i]);
+    return st == P2P_OK ? p2p_vector(m, "w", P2P_COMMON, 0, &self->w) : st;
+}
+
+/* ---- the tables */
+
+const p2p_stage p2pi_inner_stages[] = { { pass_point, pass_send, NULL, pass_receive } };

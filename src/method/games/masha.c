@@ -27,67 +27,10 @@ typedef struct {
     p2p_vec c, h;
 } masha;
 
-/*
- * Returns step L of masha2. It is smaller if the game is not strongly monotone. A random compressor delays even large
- * entries by 1/delta rounds. With top-k and one node, quadratic games diverge from about 0.8 sqrt(delta) on.
- */
-static double
-feedback_step(const p2p_setting *at, const p2p_compressor_constants *c)
-{
-    const double step = (at->convexity > 0 ? 0.4 : 0.1) * (c->traits & P2P_RANDOM ? fmin(1, 3 * p2pi_delta(c)) : 1);
-
-    return c->traits & P2P_SPARSE ? fmin(step, 0.5 * sqrt(p2pi_delta(c))) : step;
-}
-
-/*
- * The automatic p spends as many bits on snapshots as on messages. The proof of masha1 allows the step size
- * sqrt(p) / (2 L sqrt(1 + omega)), and experiments converge with three times that.
- */
-static p2p_status
-choose(masha *self, p2p_context *m)
-{
-    const p2p_setting *at = m->setting;
-    const p2p_compressor_constants *c;
-    const p2p_status st = self->feedback ? p2pi_need_traits(m, P2P_CONTRACTIVE, "contractive; use masha1", &c)
-                                         : p2pi_need_traits(m, P2P_UNBIASED, "unbiased; use masha2", &c);
-
-    if (st != P2P_OK)
-        return st;
-    p2pi_if_auto(&self->p,
-                 fmin(1, fmax(1.0 / 16, c->bits_nominal / (double)(8 * at->dim * p2p_dtype_size(at->type)))));
-    if (self->feedback)
-        return p2p_auto_step(m, feedback_step(at, c), 1);
-    return p2p_auto_step(m, fmin(0.6, 1.5 * sqrt(self->p) / sqrt(1 + p2pi_omega(c))), 1);
-}
-
-static p2p_status
-masha1_start(void *instance, p2p_context *m)
-{
-    masha *self = instance;
-    const p2p_memory memory = self->feedback ? P2P_ERROR : P2P_FORGET;
-    const p2p_collective_config message = { .name = "e", .route = P2P_ALL_REDUCE, .memory = memory };
-    p2p_status st;
-
-    p2p_repeat(m, 3);
-    if ((st = choose(self, m)) != P2P_OK || (st = p2p_vector(m, "w", P2P_COMMON, 0, &self->w)) != P2P_OK ||
-        (st = p2p_vector(m, "own", P2P_OWN, 0, &self->own)) != P2P_OK ||
-        (st = p2p_vector(m, "all", P2P_COMMON, 0, &self->all)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->c)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->h)) != P2P_OK ||
-        (st = p2p_open(m, &self->message, &message)) != P2P_OK)
-        return st;
-    return p2pi_open_plain(m, &self->snapshot, P2P_ALL_REDUCE, 0);
-}
-
-static p2p_status
-masha2_start(void *instance, p2p_context *m)
-{
-    ((masha *)instance)->feedback = 1;
-    return masha1_start(instance, m);
-}
-
 /* The passes of a round. The first and the last one may take a snapshot. */
 enum { BEFORE, STEP, AFTER };
+
+/* ---- a round */
 
 static int
 takes_snapshot(const masha *self, const p2p_context *m)
@@ -158,6 +101,71 @@ masha_receive(void *instance, p2p_context *m)
         return st;
     return m->pass == STEP ? whole_step(self, m) : P2P_OK;
 }
+
+/* ---- automatic parameters */
+
+/*
+ * Returns step L of masha2. It is smaller if the game is not strongly monotone. A random compressor delays even large
+ * entries by 1/delta rounds. With top-k and one node, quadratic games diverge from about 0.8 sqrt(delta) on.
+ */
+static double
+feedback_step(const p2p_setting *at, const p2p_compressor_constants *c)
+{
+    const double step = (at->convexity > 0 ? 0.4 : 0.1) * (c->traits & P2P_RANDOM ? fmin(1, 3 * p2pi_delta(c)) : 1);
+
+    return c->traits & P2P_SPARSE ? fmin(step, 0.5 * sqrt(p2pi_delta(c))) : step;
+}
+
+/*
+ * The automatic p spends as many bits on snapshots as on messages. The proof of masha1 allows the step size
+ * sqrt(p) / (2 L sqrt(1 + omega)), and experiments converge with three times that.
+ */
+static p2p_status
+choose(masha *self, p2p_context *m)
+{
+    const p2p_setting *at = m->setting;
+    const p2p_compressor_constants *c;
+    const p2p_status st = self->feedback ? p2pi_need_traits(m, P2P_CONTRACTIVE, "contractive; use masha1", &c)
+                                         : p2pi_need_traits(m, P2P_UNBIASED, "unbiased; use masha2", &c);
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_if_auto(&self->p,
+                 fmin(1, fmax(1.0 / 16, c->bits_nominal / (double)(8 * at->dim * p2p_dtype_size(at->type)))));
+    if (self->feedback)
+        return p2p_auto_step(m, feedback_step(at, c), 1);
+    return p2p_auto_step(m, fmin(0.6, 1.5 * sqrt(self->p) / sqrt(1 + p2pi_omega(c))), 1);
+}
+
+/* ---- start */
+
+static p2p_status
+masha1_start(void *instance, p2p_context *m)
+{
+    masha *self = instance;
+    const p2p_memory memory = self->feedback ? P2P_ERROR : P2P_FORGET;
+    const p2p_collective_config message = { .name = "e", .route = P2P_ALL_REDUCE, .memory = memory };
+    p2p_status st;
+
+    p2p_repeat(m, 3);
+    if ((st = choose(self, m)) != P2P_OK || (st = p2p_vector(m, "w", P2P_COMMON, 0, &self->w)) != P2P_OK ||
+        (st = p2p_vector(m, "own", P2P_OWN, 0, &self->own)) != P2P_OK ||
+        (st = p2p_vector(m, "all", P2P_COMMON, 0, &self->all)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->c)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->h)) != P2P_OK ||
+        (st = p2p_open(m, &self->message, &message)) != P2P_OK)
+        return st;
+    return p2pi_open_plain(m, &self->snapshot, P2P_ALL_REDUCE, 0);
+}
+
+static p2p_status
+masha2_start(void *instance, p2p_context *m)
+{
+    ((masha *)instance)->feedback = 1;
+    return masha1_start(instance, m);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { masha_point, masha_send, NULL, masha_receive } };
 static const p2p_option options[] = { P2PI_STEP,

@@ -24,39 +24,7 @@ typedef struct {
     p2p_vec v; /* squarm */
 } choco;
 
-static p2p_status
-start(choco *self, p2p_context *m, unsigned flags)
-{
-    p2pi_tamed c;
-    double limit;
-    p2p_status st = p2pi_auto_gossip(m, &c, &self->gossip);
-
-    if (st != P2P_OK)
-        return st;
-    limit = self->delay ? 2 - self->gossip * m->setting->beta : 2;
-    if ((st = p2p_auto_step(m, (1 - self->momentum) * limit / 2, limit)) != P2P_OK)
-        return st; /* momentum multiplies the effect of a step by 1 / (1 - momentum) */
-    m->decay = m->step * m->setting->convexity / 2;
-    m->separable = self->local == 1 ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
-    p2p_repeat(m, (size_t)self->local);
-    return p2pi_open_references(m, "e", 1, c.flags | flags, &self->e);
-}
-
-static p2p_status
-choco_start(void *self, p2p_context *m)
-{
-    return start(self, m, P2P_SUM_ONLY);
-}
-
-static p2p_status
-squarm_start(void *instance, p2p_context *m)
-{
-    choco *self = instance;
-    p2p_status st = start(self, m, P2P_SILENT);
-
-    m->separable = P2P_INSEPARABLE; /* a norm decides whether it sends */
-    return st == P2P_OK ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : st;
-}
+/* ---- a round */
 
 static int
 mixes(const choco *self, const p2p_context *m)
@@ -130,6 +98,56 @@ choco_receive(void *instance, p2p_context *m)
         descend(self, m);
     return mixes(self, m) ? p2pi_consensus_step(m, self->e, self->gossip) : P2P_OK;
 }
+
+/* ---- automatic parameters */
+
+/* Momentum multiplies the effect of a step by 1 / (1 - momentum). */
+static p2p_status
+choose(choco *self, p2p_context *m, p2pi_tamed *c)
+{
+    double limit;
+    p2p_status st = p2pi_auto_gossip(m, c, &self->gossip);
+
+    if (st != P2P_OK)
+        return st;
+    limit = self->delay ? 2 - self->gossip * m->setting->beta : 2;
+    st = p2p_auto_step(m, (1 - self->momentum) * limit / 2, limit);
+    m->decay = m->step * m->setting->convexity / 2;
+    return st;
+}
+
+/* ---- start */
+
+static p2p_status
+start(choco *self, p2p_context *m, unsigned flags)
+{
+    p2pi_tamed c;
+    const p2p_status st = choose(self, m, &c);
+
+    if (st != P2P_OK)
+        return st;
+    m->separable = self->local == 1 ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
+    p2p_repeat(m, (size_t)self->local);
+    return p2pi_open_references(m, "e", 1, c.flags | flags, &self->e);
+}
+
+static p2p_status
+choco_start(void *self, p2p_context *m)
+{
+    return start(self, m, P2P_SUM_ONLY);
+}
+
+static p2p_status
+squarm_start(void *instance, p2p_context *m)
+{
+    choco *self = instance;
+    p2p_status st = start(self, m, P2P_SILENT);
+
+    m->separable = P2P_INSEPARABLE; /* a norm decides whether it sends */
+    return st == P2P_OK ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : st;
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { choco_send_point, choco_send, choco_receive_point, choco_receive } };
 

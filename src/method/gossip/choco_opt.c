@@ -22,24 +22,6 @@ typedef struct {
 } choco_opt;
 
 static p2p_status
-choco_opt_start(void *instance, p2p_context *m)
-{
-    choco_opt *self = instance;
-    p2pi_tamed c;
-    p2p_status st;
-
-    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK ||
-        (st = p2pi_optimiser_auto_step(&self->rule, m, 1)) != P2P_OK ||
-        (st = p2pi_open_references(m, "e", 1, c.flags, &self->e)) != P2P_OK ||
-        (st = p2p_vector(m, "origin", P2P_OWN, 0, &self->origin)) != P2P_OK)
-        return st;
-    if (self->same_start)
-        p2p_vec_copy(self->origin, p2p_view_of(m->x));
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    return p2pi_optimiser_start(&self->optimiser, m, &self->rule);
-}
-
-static p2p_status
 choco_opt_send(void *instance, p2p_context *m)
 {
     choco_opt *self = instance;
@@ -55,6 +37,24 @@ choco_opt_receive(void *instance, p2p_context *m)
     choco_opt *self = instance;
 
     return p2pi_consensus_step(m, self->e, self->gossip);
+}
+
+static p2p_status
+choco_opt_start(void *instance, p2p_context *m)
+{
+    choco_opt *self = instance;
+    p2pi_tamed c;
+    p2p_status st;
+
+    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK ||
+        (st = p2pi_optimiser_auto_step(&self->rule, m, 1)) != P2P_OK ||
+        (st = p2pi_open_references(m, "e", 1, c.flags, &self->e)) != P2P_OK ||
+        (st = p2p_vector(m, "origin", P2P_OWN, 0, &self->origin)) != P2P_OK)
+        return st;
+    if (self->same_start)
+        p2p_vec_copy(self->origin, p2p_view_of(m->x));
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    return p2pi_optimiser_start(&self->optimiser, m, &self->rule);
 }
 
 static const p2p_stage stages[] = { { p2pi_at_x, choco_opt_send, NULL, choco_opt_receive } };

@@ -1,24 +1,16 @@
 /*
- * COLD and Dyna-COLD, and their variants for variational inequalities. COLD is the primal-dual form of NIDS, with
- * references e_j that both ends of an edge update by the decoded difference.
+ * COLD is the primal-dual form of NIDS, with references e_j that both ends of an edge update by the decoded difference.
  *
  *     y_i = x_i - step (grad f_i(x_i) + d_i)
- *     q_i = C(y_i - e_i)                          sent; Dyna-COLD: C = s_k Q(. / s_k), s_{k+1} = decay s_k
- *     e_j <- e_j + q_j                            for j = i and every neighbour j
+ *     e_j <- e_j + C(y_j - e_j)                   for j = i and every neighbour j, which sends C(y_j - e_j)
  *     s_i = sum_j w_ij (e_i - e_j)
- *     d_i <- d_i + (dual / step) s_i
+ *     d_i <- d_i + (dual / step) s_i              the paper has dual = gossip
  *     x_i <- prox_{step r}(y_i - gossip s_i)
  *
- * cold-vi and dyna-cold-vi replace the gradient by 2 F_i(x_i^k) - F_i(x_i^{k-1}), in round 0 by F_i(x_i^0). r is the
- * set of the problem. Because of this correction, games with little or no strong monotonicity converge.
- *
- * COLD has dual = gossip. A smaller dual damps the loop: with a biased compressor, the references lag by about
- * 1 / delta rounds, and the dual variable integrates this lag. dual = gossip would then need gossip of order
- * delta step mu.
+ * Dyna-COLD compresses in a shrinking range: C = scale_k Q(. / scale_k), with scale_{k+1} = decay scale_k.
  *
  * Source: Zhang, You, Xie, "Innovation compression for communication-efficient distributed optimization with linear
- * convergence", IEEE TAC 68(11), 2023, arXiv:2105.06697; the optimistic operator: Malitsky, Tam, "A forward-backward
- * splitting method for monotone inclusions without cocoercivity", SIAM J. Optim. 2020, arXiv:1808.04162.
+ * convergence", IEEE TAC 68(11), 2023, arXiv:2105.06697.
  */
 #include "method/gossip/gossiping.h"
 #include "method/restart.h"
@@ -34,6 +26,60 @@ typedef struct {
     p2p_duals *d;
     p2p_vec last, ahead; /* only for games: F_i of the previous round, and the optimistic operator */
 } cold;
+
+/* ---- a round */
+
+/* y takes the place of the gradient. */
+static p2p_status
+send_y(void *instance, p2p_context *m)
+{
+    const cold *self = instance;
+
+    p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -m->step, p2p_duals_sum(m, self->d));
+    return p2p_send(m, self->e, p2p_view_of(m->g));
+}
+
+static p2p_status
+update_d_and_x(void *instance, p2p_context *m)
+{
+    const cold *self = instance;
+    const p2p_view y = p2p_view_of(m->g);
+    const p2p_status st = p2p_laplacian_into(m, self->e, self->dual / m->step, self->d, y, -self->gossip, m->x);
+
+    return st == P2P_OK ? p2p_prox(m, m->step, m->x) : st;
+}
+
+/* ---- a round of a game */
+
+/*
+ * cold-vi and dyna-cold-vi replace the gradient by the optimistic operator 2 F_i(x_i^k) - F_i(x_i^{k-1}), in round 0 by
+ * F_i(x_i^0). r is the set of the problem. Games with little or no strong monotonicity then converge.
+ *
+ * Source: Malitsky, Tam, "A forward-backward splitting method for monotone inclusions without cocoercivity", SIAM J.
+ * Optim. 2020, arXiv:1808.04162.
+ */
+static p2p_status
+game_send(void *instance, p2p_context *m)
+{
+    cold *self = instance;
+    const p2p_vec before = p2pi_restart_is_fresh(&self->restart, m) ? m->g : self->last;
+
+    p2p_vec_combine(self->ahead, 2, p2p_view_of(m->g), -1, p2p_view_of(before));
+    p2p_vec_copy(self->last, p2p_view_of(m->g));
+    p2p_vec_copy(m->g, p2p_view_of(self->ahead));
+    return send_y(self, m);
+}
+
+static p2p_status
+game_receive(void *instance, p2p_context *m)
+{
+    cold *self = instance;
+    const p2p_status st = update_d_and_x(self, m);
+
+    if (st == P2P_OK)
+        p2pi_restart_end_round(&self->restart, m);
+    return st;
+}
 
 /* ---- automatic parameters */
 
@@ -69,6 +115,9 @@ game_step_factor(const p2p_setting *at, p2pi_loss loss)
 }
 
 /*
+ * A dual below gossip damps the loop. With a biased compressor, the references lag by about 1 / delta rounds, and the
+ * dual variable integrates this lag. dual = gossip would then need gossip of order delta step mu.
+ *
  * With one bit per entry, a single large entry lags by 1 / delta rounds. It oscillates more and more if dual / gossip
  * exceeds about 2 delta, unless its curvature damps it. The search does not see this, so the ratio has a limit.
  */
@@ -240,44 +289,10 @@ initial(void *instance, p2p_context *m)
         p2p_vec_copy(self->last, p2p_view_of(m->g));
 }
 
-/* ---- a round */
-
-static p2p_view
-optimistic_operator(cold *self, p2p_context *m)
-{
-    p2p_vec_combine(self->ahead, 2, p2p_view_of(m->g), -1,
-                    p2p_view_of(p2pi_restart_is_fresh(&self->restart, m) ? m->g : self->last));
-    p2p_vec_copy(self->last, p2p_view_of(m->g));
-    return p2p_view_of(self->ahead);
-}
-
-/* y takes the place of the gradient. */
-static p2p_status
-cold_send(void *instance, p2p_context *m)
-{
-    cold *self = instance;
-    const p2p_view g = self->last.data != NULL ? optimistic_operator(self, m) : p2p_view_of(m->g);
-    const p2p_vec y = m->g;
-
-    p2p_vec_combine3(y, 1, p2p_view_of(m->x), -m->step, g, -m->step, p2p_duals_sum(m, self->d));
-    return p2p_send(m, self->e, p2p_view_of(y));
-}
-
-static p2p_status
-cold_receive(void *instance, p2p_context *m)
-{
-    cold *self = instance;
-    const p2p_view y = p2p_view_of(m->g);
-    p2p_status st = p2p_laplacian_into(m, self->e, self->dual / m->step, self->d, y, -self->gossip, m->x);
-
-    if (st == P2P_OK && (st = p2p_prox(m, m->step, m->x)) == P2P_OK)
-        p2pi_restart_end_round(&self->restart, m);
-    return st;
-}
-
 /* ---- the tables */
 
-static const p2p_stage stages[] = { { p2pi_at_x, cold_send, NULL, cold_receive } };
+static const p2p_stage stages[] = { { p2pi_at_x, send_y, NULL, update_d_and_x } };
+static const p2p_stage game_stages[] = { { p2pi_at_x, game_send, NULL, game_receive } };
 
 #define STEP(limit) P2PI_OPTION_STEP("step size, below " limit)
 #define GAINS                                                                                                        \
@@ -290,14 +305,16 @@ static const p2p_option cold_vi_options[] = { STEP("1/(2L)"), P2PI_DECAY, GAINS,
 static const p2p_option dyna_cold_options[] = { STEP("2/L"), GAINS, RANGE, P2PI_OPTION_REGULARISER, P2PI_END };
 static const p2p_option dyna_cold_vi_options[] = { STEP("1/(2L)"), GAINS, RANGE, P2PI_END };
 
-#define ROW(id, name, help, source, traits_, compressor_)                                                            \
+#define ROW(id, name, help, source, traits_, compressor_, stages_)                                                   \
     P2PI_METHOD(id, cold, restart.x, name, help, source, id##_options,                                               \
                 .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | (traits_), .start = id##_start,                       \
-                .initial_point = initial_point, .initial = initial, .compressor = compressor_, P2PI_STAGES(stages))
-ROW(cold, "cold", "COLD: exact and linear, with any contractive or unbiased compressor", "arXiv:2105.06697", 0, NULL);
+                .initial_point = initial_point, .initial = initial, .compressor = compressor_, P2PI_STAGES(stages_))
+ROW(cold, "cold", "COLD: exact and linear, with any contractive or unbiased compressor", "arXiv:2105.06697", 0, NULL,
+    stages);
 ROW(cold_vi, "cold-vi", "cold for games, with the optimistic operator", "arXiv:2105.06697; arXiv:1808.04162",
-    P2P_METHOD_GAMES | P2P_METHOD_SEARCH, NULL);
+    P2P_METHOD_GAMES | P2P_METHOD_SEARCH, NULL, game_stages);
 ROW(dyna_cold, "dyna-cold", "Dyna-COLD: exact and linear, with one bit per entry in a shrinking range",
-    "arXiv:2105.06697", P2P_METHOD_RANGE, "binary");
+    "arXiv:2105.06697", P2P_METHOD_RANGE, "binary", stages);
 ROW(dyna_cold_vi, "dyna-cold-vi", "dyna-cold for games: one bit per entry in a shrinking range",
-    "arXiv:2105.06697; arXiv:1808.04162", P2P_METHOD_GAMES | P2P_METHOD_SEARCH | P2P_METHOD_RANGE, "binary");
+    "arXiv:2105.06697; arXiv:1808.04162", P2P_METHOD_GAMES | P2P_METHOD_SEARCH | P2P_METHOD_RANGE, "binary",
+    game_stages);

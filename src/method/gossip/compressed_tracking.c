@@ -22,33 +22,7 @@ typedef struct {
     p2p_duals *flows;
 } tracking;
 
-static p2p_status
-start(void *instance, p2p_context *m)
-{
-    tracking *self = instance;
-    p2pi_tamed c;
-    p2p_status st;
-
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if (self->alpha_x == 0) /* beer has no such options */
-        self->alpha_x = self->alpha_y = 1;
-    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = p2p_auto_step(m, 0.1, 2)) != P2P_OK ||
-        (st = p2p_vector(m, "t", P2P_OWN, 0, &self->t)) != P2P_OK ||
-        (st = p2p_vector(m, "g", P2P_OWN, 0, &self->g)) != P2P_OK ||
-        (st = p2pi_open_references(m, "h", self->alpha_x, c.flags, &self->h)) != P2P_OK ||
-        (st = p2pi_open_references(m, "l", self->alpha_y, c.flags, &self->l)) != P2P_OK)
-        return st;
-    return p2pi_flows_new(m, &self->flows);
-}
-
-static void
-initial(void *instance, p2p_context *m)
-{
-    tracking *self = instance;
-
-    p2p_vec_copy(self->g, p2p_view_of(m->g));
-    p2p_vec_copy(self->t, p2p_view_of(m->g));
-}
+/* ---- a round */
 
 /* The steps of x and t, without g_new. */
 static p2p_status
@@ -110,6 +84,38 @@ beer_send(void *self, p2p_context *m)
     add_gradient(self, m);
     return send_both(self, m);
 }
+
+/* ---- start */
+
+static p2p_status
+start(void *instance, p2p_context *m)
+{
+    tracking *self = instance;
+    p2pi_tamed c;
+    p2p_status st;
+
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    if (self->alpha_x == 0) /* beer has no such options */
+        self->alpha_x = self->alpha_y = 1;
+    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = p2p_auto_step(m, 0.1, 2)) != P2P_OK ||
+        (st = p2p_vector(m, "t", P2P_OWN, 0, &self->t)) != P2P_OK ||
+        (st = p2p_vector(m, "g", P2P_OWN, 0, &self->g)) != P2P_OK ||
+        (st = p2pi_open_references(m, "h", self->alpha_x, c.flags, &self->h)) != P2P_OK ||
+        (st = p2pi_open_references(m, "l", self->alpha_y, c.flags, &self->l)) != P2P_OK)
+        return st;
+    return p2pi_flows_new(m, &self->flows);
+}
+
+static void
+initial(void *instance, p2p_context *m)
+{
+    tracking *self = instance;
+
+    p2p_vec_copy(self->g, p2p_view_of(m->g));
+    p2p_vec_copy(self->t, p2p_view_of(m->g));
+}
+
+/* ---- the tables */
 
 static const p2p_stage cgt_stages[] = { { NULL, cgt_send, NULL, mix }, { p2pi_at_new_x, add_gradient, NULL, NULL } };
 static const p2p_stage beer_stages[] = { { NULL, beer_mix, NULL, NULL }, { p2pi_at_new_x, beer_send, NULL, NULL } };

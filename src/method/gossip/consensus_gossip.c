@@ -22,17 +22,30 @@ typedef struct {
     p2p_duals *flows;
 } consensus;
 
-static p2p_status
-make_state(consensus *self, p2p_context *m, unsigned flags)
-{
-    p2p_status st;
+/* ---- a round */
 
-    if ((st = p2pi_check_gossip(m, self->gossip)) != P2P_OK ||
-        (st = p2p_vector(m, "own", P2P_OWN, 0, &self->own)) != P2P_OK ||
-        (st = p2pi_flows_new(m, &self->flows)) != P2P_OK)
-        return st;
-    return p2pi_open_references(m, "e", 1, flags, &self->e);
+static p2p_status
+consensus_send(void *instance, p2p_context *m)
+{
+    consensus *self = instance;
+
+    p2pi_flows_settle(m, self->flows, self->own, m->x);
+    return p2p_send(m, self->e, p2p_view_of(m->x));
 }
+
+static p2p_status
+consensus_receive(void *instance, p2p_context *m)
+{
+    consensus *self = instance;
+    p2p_status st = p2p_laplacian(m, self->e, self->gossip, self->flows, m->g);
+
+    if (st == P2P_OK && self->flows == NULL)
+        p2p_vec_axpy(m->x, -self->gossip, p2p_view_of(m->g));
+    p2pi_flows_settle(m, self->flows, self->own, m->x);
+    return st;
+}
+
+/* ---- automatic parameters */
 
 /* A scaled compressor reports its own contraction. */
 static p2p_status
@@ -47,6 +60,20 @@ choose_gossip(consensus *self, p2p_context *m, p2pi_tamed *c)
     }
     p2pi_biased_gossip(m, c, &self->gossip);
     return p2pi_need_figures(m, "gossip");
+}
+
+/* ---- start */
+
+static p2p_status
+make_state(consensus *self, p2p_context *m, unsigned flags)
+{
+    p2p_status st;
+
+    if ((st = p2pi_check_gossip(m, self->gossip)) != P2P_OK ||
+        (st = p2p_vector(m, "own", P2P_OWN, 0, &self->own)) != P2P_OK ||
+        (st = p2pi_flows_new(m, &self->flows)) != P2P_OK)
+        return st;
+    return p2pi_open_references(m, "e", 1, flags, &self->e);
 }
 
 static p2p_status
@@ -89,26 +116,7 @@ initial(void *instance, p2p_context *m)
         self->scale = 2 * p2p_vec_norminf(p2p_view_of(m->x));
 }
 
-static p2p_status
-consensus_send(void *instance, p2p_context *m)
-{
-    consensus *self = instance;
-
-    p2pi_flows_settle(m, self->flows, self->own, m->x);
-    return p2p_send(m, self->e, p2p_view_of(m->x));
-}
-
-static p2p_status
-consensus_receive(void *instance, p2p_context *m)
-{
-    consensus *self = instance;
-    p2p_status st = p2p_laplacian(m, self->e, self->gossip, self->flows, m->g);
-
-    if (st == P2P_OK && self->flows == NULL)
-        p2p_vec_axpy(m->x, -self->gossip, p2p_view_of(m->g));
-    p2pi_flows_settle(m, self->flows, self->own, m->x);
-    return st;
-}
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { NULL, consensus_send, NULL, consensus_receive } };
 static const p2p_option choco_options[] = { P2PI_OPTION_GOSSIP(consensus), P2PI_END };

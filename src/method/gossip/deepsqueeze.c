@@ -16,22 +16,6 @@ typedef struct {
 } deepsqueeze;
 
 static p2p_status
-deepsqueeze_start(void *instance, p2p_context *m)
-{
-    deepsqueeze *self = instance;
-    p2pi_tamed c;
-    p2p_status st;
-
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = p2p_auto_step(m, 0.1, 2)) != P2P_OK)
-        return st;
-    if (c.flags & P2P_SCALED) /* a random entry arrives late, and 1 / delta times too large */
-        self->gossip *= c.delta;
-    return p2p_open(m, &self->q,
-                    &(p2p_collective_config){ .name = "r", .memory = P2P_ERROR, .flags = P2P_BY_RULE | c.flags });
-}
-
-static p2p_status
 deepsqueeze_send(void *instance, p2p_context *m)
 {
     deepsqueeze *self = instance;
@@ -50,6 +34,22 @@ deepsqueeze_receive(void *instance, p2p_context *m)
         return st;
     p2p_vec_axpy(m->x, -self->gossip, p2p_view_of(m->g));
     return p2p_receive_into(m, self->q, 1, p2p_view_of(m->x), self->gossip, m->x);
+}
+
+static p2p_status
+deepsqueeze_start(void *instance, p2p_context *m)
+{
+    deepsqueeze *self = instance;
+    p2pi_tamed c;
+    p2p_status st;
+
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = p2p_auto_step(m, 0.1, 2)) != P2P_OK)
+        return st;
+    if (c.flags & P2P_SCALED) /* a random entry arrives late, and 1 / delta times too large */
+        self->gossip *= c.delta;
+    return p2p_open(m, &self->q,
+                    &(p2p_collective_config){ .name = "r", .memory = P2P_ERROR, .flags = P2P_BY_RULE | c.flags });
 }
 
 static const p2p_stage stages[] = { { p2pi_at_x, deepsqueeze_send, NULL, deepsqueeze_receive } };

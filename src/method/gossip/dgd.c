@@ -32,49 +32,12 @@ typedef struct {
 
 enum { CTA, ATC, AUTO };
 
+/* ---- a round */
+
 static int
 is_cta(const dgd *self)
 {
     return self->delay == P2P_AUTO_INT ? self->order == CTA : self->delay == 1;
-}
-
-static void
-choose_order(dgd *self, p2p_context *m)
-{
-    const p2p_setting *s = m->setting;
-    const int may_oscillate = p2pi_may_oscillate(s);
-
-    if (self->order == AUTO)
-        self->order = may_oscillate ? ATC : CTA;
-    if (may_oscillate && is_cta(self))
-        p2p_warn(m, "method \"%s\" can diverge if aggregator \"%s\" discards the own iterate; use order=atc",
-                 s->method, s->aggregator);
-}
-
-static p2p_status
-start(dgd *self, p2p_context *m, unsigned flags)
-{
-    double limit;
-    p2p_status st;
-
-    choose_order(self, m);
-    limit = is_cta(self) ? 2 - m->setting->beta : 2;
-    st = p2pi_mixing_step(m, limit / 2, limit, (double)self->local);
-    m->separable = self->local == 1 ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
-    p2p_repeat(m, (size_t)self->local);
-    return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, flags) : st;
-}
-
-static p2p_status
-dgd_start(void *self, p2p_context *m)
-{
-    return start(self, m, P2P_BY_RULE);
-}
-
-static p2p_status
-one_peer_start(void *self, p2p_context *m)
-{
-    return start(self, m, 0);
 }
 
 /* Each pass has one gradient step. cta sends x in the first pass, atc in the last one. */
@@ -126,6 +89,51 @@ dgd_receive(void *instance, p2p_context *m)
     st = p2p_receive_into(m, self->mix, -m->step, p2p_view_of(m->g), 1, m->x);
     return st == P2P_OK ? p2p_prox(m, m->step, m->x) : st;
 }
+
+/* ---- automatic parameters */
+
+static void
+choose_order(dgd *self, p2p_context *m)
+{
+    const p2p_setting *s = m->setting;
+    const int may_oscillate = p2pi_may_oscillate(s);
+
+    if (self->order == AUTO)
+        self->order = may_oscillate ? ATC : CTA;
+    if (may_oscillate && is_cta(self))
+        p2p_warn(m, "method \"%s\" can diverge if aggregator \"%s\" discards the own iterate; use order=atc",
+                 s->method, s->aggregator);
+}
+
+/* ---- start */
+
+static p2p_status
+start(dgd *self, p2p_context *m, unsigned flags)
+{
+    double limit;
+    p2p_status st;
+
+    choose_order(self, m);
+    limit = is_cta(self) ? 2 - m->setting->beta : 2;
+    st = p2pi_mixing_step(m, limit / 2, limit, (double)self->local);
+    m->separable = self->local == 1 ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
+    p2p_repeat(m, (size_t)self->local);
+    return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, flags) : st;
+}
+
+static p2p_status
+dgd_start(void *self, p2p_context *m)
+{
+    return start(self, m, P2P_BY_RULE);
+}
+
+static p2p_status
+one_peer_start(void *self, p2p_context *m)
+{
+    return start(self, m, 0);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { dgd_send_point, dgd_send, dgd_receive_point, dgd_receive } };
 

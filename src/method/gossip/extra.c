@@ -18,18 +18,6 @@ typedef struct {
 } extra;
 
 static p2p_status
-extra_start(void *instance, p2p_context *m)
-{
-    extra *self = instance;
-    p2p_status st = p2p_auto_step(m, 0.5, 2 - m->setting->beta); /* the limit is lambda_min(I + W) */
-
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if (st != P2P_OK || (st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK)
-        return st;
-    return p2p_duals_new(m, "p", &self->p);
-}
-
-static p2p_status
 extra_send(void *instance, p2p_context *m)
 {
     extra *self = instance;
@@ -50,6 +38,18 @@ extra_receive(void *instance, p2p_context *m)
         return st;
     p2p_vec_sub(m->x, p2p_view_of(m->g), p2p_view_of(m->x));
     return p2p_prox(m, m->step, m->x);
+}
+
+static p2p_status
+extra_start(void *instance, p2p_context *m)
+{
+    extra *self = instance;
+    p2p_status st = p2p_auto_step(m, 0.5, 2 - m->setting->beta); /* the limit is lambda_min(I + W) */
+
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    if (st != P2P_OK || (st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK)
+        return st;
+    return p2p_duals_new(m, "p", &self->p);
 }
 
 static const p2p_stage stages[] = { { p2pi_at_x, extra_send, NULL, extra_receive } };

@@ -26,63 +26,7 @@ typedef struct {
 
 enum { ATC, DIGING };
 
-/*
- * A negative eigenvalue l of W limits step L to ((1 + l) / l)^2 / 2, and with the optimistic operator of a rotation to
- * a third of that. These limits are those of the linear recursion for order=atc.
- */
-static double
-step_factor(const p2p_setting *at, double share)
-{
-    return at->lambda_n < 0 ? fmin(0.3, share * pow(1 + 1 / at->lambda_n, 2)) : 0.3;
-}
-
-static p2p_status
-start(gt *self, p2p_context *m, double share, double limit)
-{
-    p2p_status st;
-
-    if (p2pi_may_oscillate(m->setting) && p2p_is_auto(m->step))
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"%s\": with aggregator \"%s\", no step size is safe unless the graph is complete; use "
-            "robust-gossip or cgt, or give a step",
-            m->setting->method, m->setting->aggregator);
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if ((st = p2p_auto_step(m, step_factor(m->setting, share), limit)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->mix_x, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->mix_t, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
-        (st = p2p_vector(m, "t", P2P_OWN, 0, &self->t)) != P2P_OK ||
-        (st = p2p_vector(m, "g", P2P_OWN, 0, &self->g)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->change)) != P2P_OK)
-        return st;
-    return p2pi_flows_new(m, &self->flows);
-}
-
-static p2p_status
-gt_start(void *self, p2p_context *m)
-{
-    return start(self, m, 1.0 / 3, 2);
-}
-
-static p2p_status
-gt_ogda_start(void *instance, p2p_context *m)
-{
-    gt *self = instance;
-    p2p_status st = start(self, m, 0.1, 1);
-
-    return st == P2P_OK ? p2p_vector(m, "f", P2P_OWN, 0, &self->f) : st;
-}
-
-static void
-initial(void *instance, p2p_context *m)
-{
-    gt *self = instance;
-
-    p2p_vec_copy(self->g, p2p_view_of(m->g));
-    p2p_vec_copy(self->t, p2p_view_of(m->g));
-    if (self->f.data != NULL)
-        p2p_vec_copy(self->f, p2p_view_of(m->g));
-}
+/* ---- a round */
 
 static p2p_status
 send_x(void *instance, p2p_context *m)
@@ -132,6 +76,70 @@ receive_t(void *instance, p2p_context *m)
     p2pi_flows_settle(m, self->flows, self->g, self->t);
     return st;
 }
+
+/* ---- automatic parameters */
+
+/*
+ * A negative eigenvalue l of W limits step L to ((1 + l) / l)^2 / 2, and with the optimistic operator of a rotation to
+ * a third of that. These limits are those of the linear recursion for order=atc.
+ */
+static double
+step_factor(const p2p_setting *at, double share)
+{
+    return at->lambda_n < 0 ? fmin(0.3, share * pow(1 + 1 / at->lambda_n, 2)) : 0.3;
+}
+
+/* ---- start */
+
+static p2p_status
+start(gt *self, p2p_context *m, double share, double limit)
+{
+    p2p_status st;
+
+    if (p2pi_may_oscillate(m->setting) && p2p_is_auto(m->step))
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"%s\": with aggregator \"%s\", no step size is safe unless the graph is complete; use "
+            "robust-gossip or cgt, or give a step",
+            m->setting->method, m->setting->aggregator);
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    if ((st = p2p_auto_step(m, step_factor(m->setting, share), limit)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mix_x, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mix_t, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
+        (st = p2p_vector(m, "t", P2P_OWN, 0, &self->t)) != P2P_OK ||
+        (st = p2p_vector(m, "g", P2P_OWN, 0, &self->g)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->change)) != P2P_OK)
+        return st;
+    return p2pi_flows_new(m, &self->flows);
+}
+
+static p2p_status
+gt_start(void *self, p2p_context *m)
+{
+    return start(self, m, 1.0 / 3, 2);
+}
+
+static p2p_status
+gt_ogda_start(void *instance, p2p_context *m)
+{
+    gt *self = instance;
+    p2p_status st = start(self, m, 0.1, 1);
+
+    return st == P2P_OK ? p2p_vector(m, "f", P2P_OWN, 0, &self->f) : st;
+}
+
+static void
+initial(void *instance, p2p_context *m)
+{
+    gt *self = instance;
+
+    p2p_vec_copy(self->g, p2p_view_of(m->g));
+    p2p_vec_copy(self->t, p2p_view_of(m->g));
+    if (self->f.data != NULL)
+        p2p_vec_copy(self->f, p2p_view_of(m->g));
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { NULL, send_x, NULL, receive_x }, { p2pi_at_new_x, send_t, NULL, receive_t } };
 

@@ -26,55 +26,7 @@ typedef struct {
     p2p_duals *d;
 } lead;
 
-/* The dual integrates the compression error. If that is large, both gains shrink with delta = 1 / (1 + omega). */
-static p2p_status
-unbiased_gains(lead *self, p2p_context *m)
-{
-    p2pi_tamed c;
-    p2p_status st = p2pi_loss_of(m, &c);
-
-    if (st != P2P_OK)
-        return st;
-    p2pi_if_auto(&self->gossip, c.loss == P2PI_HARSH ? 0.5 * c.delta * c.delta : 1);
-    p2pi_if_auto(&self->alpha, fmin(0.5, c.loss == P2PI_HARSH ? c.delta : fmax(0.2, c.delta)));
-    return P2P_OK;
-}
-
-static p2p_status
-choose(lead *self, p2p_context *m)
-{
-    const p2p_compressor_constants *c;
-    p2p_status st = p2p_constants(m, NULL, 0, &c, NULL);
-
-    if (st != P2P_OK || ((c->traits & P2P_UNBIASED) && (st = unbiased_gains(self, m)) != P2P_OK))
-        return st;
-    if (p2p_is_auto(self->gossip))
-        return p2p_fail(P2P_ENOTSUP, "method \"lead\": gossip=auto is for unbiased compressors such as qinf; with a "
-                                     "biased one give gossip of at most 0.1, or use cold");
-    p2pi_if_auto(&self->alpha, 0.5);
-    return p2p_auto_step(m, 1, 2);
-}
-
-static p2p_status
-lead_start(void *instance, p2p_context *m)
-{
-    p2p_collective_config config = {
-        .name = "h", .compressor = "identity", .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .flags = P2P_BY_RULE
-    };
-    lead *self = instance;
-    p2p_status st;
-
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if ((st = choose(self, m)) != P2P_OK || (st = p2p_open(m, &self->first, &config)) != P2P_OK)
-        return st;
-    config.of = self->first;
-    config.compressor = NULL;
-    config.rate = self->alpha;
-    if ((st = p2p_open(m, &self->later, &config)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y)) != P2P_OK)
-        return st;
-    return p2p_duals_new(m, "d", &self->d);
-}
+/* ---- a round */
 
 /* z = x - step (g + d) */
 static void
@@ -106,6 +58,62 @@ lead_receive(void *instance, p2p_context *m)
     descend(self, m, m->x);
     return p2p_prox(m, m->step, m->x);
 }
+
+/* ---- automatic parameters */
+
+/* The dual integrates the compression error. If that is large, both gains shrink with delta = 1 / (1 + omega). */
+static p2p_status
+unbiased_gains(lead *self, p2p_context *m)
+{
+    p2pi_tamed c;
+    p2p_status st = p2pi_loss_of(m, &c);
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_if_auto(&self->gossip, c.loss == P2PI_HARSH ? 0.5 * c.delta * c.delta : 1);
+    p2pi_if_auto(&self->alpha, fmin(0.5, c.loss == P2PI_HARSH ? c.delta : fmax(0.2, c.delta)));
+    return P2P_OK;
+}
+
+static p2p_status
+choose(lead *self, p2p_context *m)
+{
+    const p2p_compressor_constants *c;
+    p2p_status st = p2p_constants(m, NULL, 0, &c, NULL);
+
+    if (st != P2P_OK || ((c->traits & P2P_UNBIASED) && (st = unbiased_gains(self, m)) != P2P_OK))
+        return st;
+    if (p2p_is_auto(self->gossip))
+        return p2p_fail(P2P_ENOTSUP, "method \"lead\": gossip=auto is for unbiased compressors such as qinf; with a "
+                                     "biased one give gossip of at most 0.1, or use cold");
+    p2pi_if_auto(&self->alpha, 0.5);
+    return p2p_auto_step(m, 1, 2);
+}
+
+/* ---- start */
+
+static p2p_status
+lead_start(void *instance, p2p_context *m)
+{
+    p2p_collective_config config = {
+        .name = "h", .compressor = "identity", .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .flags = P2P_BY_RULE
+    };
+    lead *self = instance;
+    p2p_status st;
+
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    if ((st = choose(self, m)) != P2P_OK || (st = p2p_open(m, &self->first, &config)) != P2P_OK)
+        return st;
+    config.of = self->first;
+    config.compressor = NULL;
+    config.rate = self->alpha;
+    if ((st = p2p_open(m, &self->later, &config)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y)) != P2P_OK)
+        return st;
+    return p2p_duals_new(m, "d", &self->d);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { p2pi_at_x, lead_send, NULL, lead_receive } };
 static const p2p_option options[] = {

@@ -21,29 +21,13 @@ typedef struct {
     p2p_vec v; /* the point of the next gradient, and then the vector of the hops */
 } msda;
 
+/* ---- a round */
+
 /* Returns 1 / sqrt(kappa). */
 static double
 local_rate(const msda *self, const p2p_context *m)
 {
     return fmin(1, sqrt(m->step * self->mu));
-}
-
-/* The dual momentum amplifies the error of x by sqrt(kappa), so the local steps must reduce it by more than that. */
-static p2p_status
-msda_start(void *instance, p2p_context *m)
-{
-    msda *self = instance;
-    p2p_status st;
-
-    if ((st = p2pi_need_all_samples(m)) != P2P_OK ||
-        (st = p2pi_accelerated_start(&self->mixing, m, &self->mu, &self->hops)) != P2P_OK ||
-        (st = p2p_auto_step(m, 1, 4.0 / 3)) != P2P_OK || (st = p2p_duals_new(m, "y", &self->y)) != P2P_OK ||
-        (st = p2p_duals_new(m, "z", &self->z)) != P2P_OK)
-        return st;
-    if (self->local == P2P_AUTO_INT)
-        self->local = (int64_t)fmin(1e6, ceil((3 - log(local_rate(self, m))) / local_rate(self, m)));
-    p2p_repeat(m, (size_t)(self->local + self->hops));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
 }
 
 static p2p_view
@@ -100,6 +84,28 @@ msda_receive(void *instance, p2p_context *m)
         extrapolate(self, m, c);
     return P2P_OK;
 }
+
+/* ---- start */
+
+/* The dual momentum amplifies the error of x by sqrt(kappa), so the local steps must reduce it by more than that. */
+static p2p_status
+msda_start(void *instance, p2p_context *m)
+{
+    msda *self = instance;
+    p2p_status st;
+
+    if ((st = p2pi_need_all_samples(m)) != P2P_OK ||
+        (st = p2pi_accelerated_start(&self->mixing, m, &self->mu, &self->hops)) != P2P_OK ||
+        (st = p2p_auto_step(m, 1, 4.0 / 3)) != P2P_OK || (st = p2p_duals_new(m, "y", &self->y)) != P2P_OK ||
+        (st = p2p_duals_new(m, "z", &self->z)) != P2P_OK)
+        return st;
+    if (self->local == P2P_AUTO_INT)
+        self->local = (int64_t)fmin(1e6, ceil((3 - log(local_rate(self, m))) / local_rate(self, m)));
+    p2p_repeat(m, (size_t)(self->local + self->hops));
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { msda_point, msda_send, NULL, msda_receive } };
 

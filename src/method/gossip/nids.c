@@ -26,31 +26,7 @@ typedef struct {
     p2p_duals *p;
 } nids;
 
-static p2p_status
-nids_start(void *instance, p2p_context *m)
-{
-    nids *self = instance;
-    const double beta = m->setting->beta, least = 1 - self->lazy * beta;
-    p2p_status st;
-
-    if (least <= -1.0 / 3 + 1e-9)
-        return p2p_fail(P2P_ENOTSUP,
-                        "lazy=%g: the smallest eigenvalue of (1 - lazy) I + lazy W is %.4f, expected above "
-                        "-1/3: use lazy below %.4f, or mixing weights with a larger diagonal (lazy)",
-                        self->lazy, least, 4 / (3 * beta));
-    if (p2pi_is_robust(m->setting) && self->lazy >= 2.0 / 3)
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "lazy=%g diverges if aggregator \"%s\" discards the own iterate: expected lazy below 2/3, as in nids",
-            self->lazy, m->setting->aggregator);
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if ((st = p2p_auto_step(m, 1, 2)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
-        (st = p2p_number(m, "begun", P2P_OWN, &self->begun)) != P2P_OK ||
-        (st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK)
-        return st;
-    return p2p_duals_new(m, "p", &self->p);
-}
+/* ---- a round */
 
 static int
 mixes(const nids *self, const p2p_context *m)
@@ -89,6 +65,36 @@ nids_receive(void *instance, p2p_context *m)
     p2p_vec_sub(m->x, p2p_view_of(self->h), p2p_duals_sum(m, self->p));
     return p2p_prox(m, m->step, m->x);
 }
+
+/* ---- start */
+
+static p2p_status
+nids_start(void *instance, p2p_context *m)
+{
+    nids *self = instance;
+    const double beta = m->setting->beta, least = 1 - self->lazy * beta;
+    p2p_status st;
+
+    if (least <= -1.0 / 3 + 1e-9)
+        return p2p_fail(P2P_ENOTSUP,
+                        "lazy=%g: the smallest eigenvalue of (1 - lazy) I + lazy W is %.4f, expected above "
+                        "-1/3: use lazy below %.4f, or mixing weights with a larger diagonal (lazy)",
+                        self->lazy, least, 4 / (3 * beta));
+    if (p2pi_is_robust(m->setting) && self->lazy >= 2.0 / 3)
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "lazy=%g diverges if aggregator \"%s\" discards the own iterate: expected lazy below 2/3, as in nids",
+            self->lazy, m->setting->aggregator);
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    if ((st = p2p_auto_step(m, 1, 2)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||
+        (st = p2p_number(m, "begun", P2P_OWN, &self->begun)) != P2P_OK ||
+        (st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK)
+        return st;
+    return p2p_duals_new(m, "p", &self->p);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { p2pi_at_x, nids_send, NULL, nids_receive } };
 

@@ -23,19 +23,7 @@ typedef struct {
     double tau, eta, theta; /* valid within a round */
 } opapc;
 
-static p2p_status
-opapc_start(void *instance, p2p_context *m)
-{
-    opapc *self = instance;
-    p2p_status st;
-
-    if ((st = p2p_duals_new(m, "y", &self->y)) != P2P_OK ||
-        (st = p2pi_accelerated_start(&self->mixing, m, &self->mu, &self->hops)) != P2P_OK ||
-        (st = p2p_auto_step(m, 1, 4)) != P2P_OK || (st = p2pi_copy_of_x(m, "x-f", P2P_OWN, &self->x_f)) != P2P_OK)
-        return st;
-    p2p_repeat(m, (size_t)self->hops);
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
-}
+/* ---- a round */
 
 /* v holds x_g until the first hop. */
 static p2p_view
@@ -85,6 +73,24 @@ opapc_receive(void *instance, p2p_context *m)
     }
     return P2P_OK;
 }
+
+/* ---- start */
+
+static p2p_status
+opapc_start(void *instance, p2p_context *m)
+{
+    opapc *self = instance;
+    p2p_status st;
+
+    if ((st = p2p_duals_new(m, "y", &self->y)) != P2P_OK ||
+        (st = p2pi_accelerated_start(&self->mixing, m, &self->mu, &self->hops)) != P2P_OK ||
+        (st = p2p_auto_step(m, 1, 4)) != P2P_OK || (st = p2pi_copy_of_x(m, "x-f", P2P_OWN, &self->x_f)) != P2P_OK)
+        return st;
+    p2p_repeat(m, (size_t)self->hops);
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { opapc_point, opapc_send, NULL, opapc_receive } };
 

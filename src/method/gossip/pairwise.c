@@ -19,6 +19,17 @@ typedef struct {
 } pairwise;
 
 static p2p_status
+pairwise_send(void *instance, p2p_context *m)
+{
+    pairwise *self = instance;
+    p2p_status st = p2p_send(m, self->meet, p2p_view_of(m->x));
+
+    if (st == P2P_OK)
+        p2p_vec_axpy(m->x, -m->step, p2p_view_of(m->g));
+    return st;
+}
+
+static p2p_status
 pairwise_start(void *instance, p2p_context *m)
 {
     pairwise *self = instance;
@@ -30,17 +41,6 @@ pairwise_start(void *instance, p2p_context *m)
     if (automatic)
         m->decay = m->step * m->setting->convexity / 2; /* the step size approaches 2 / (mu k) */
     return p2pi_open_plain(m, &self->meet, P2P_MEET, 0);
-}
-
-static p2p_status
-pairwise_send(void *instance, p2p_context *m)
-{
-    pairwise *self = instance;
-    p2p_status st = p2p_send(m, self->meet, p2p_view_of(m->x));
-
-    if (st == P2P_OK)
-        p2p_vec_axpy(m->x, -m->step, p2p_view_of(m->g));
-    return st;
 }
 
 static const p2p_option options[] = { P2PI_OPTION_STEP("step size of a node's round 0"),

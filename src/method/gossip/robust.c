@@ -21,35 +21,7 @@ typedef struct {
     p2p_vec v;
 } robust;
 
-static p2p_status
-start(robust *self, p2p_context *m)
-{
-    p2p_status st = p2pi_mixing_step(m, 1, 2, 1);
-
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    return st == P2P_OK && self->momentum > 0 ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : st;
-}
-
-static p2p_status
-gossip_start(void *instance, p2p_context *m)
-{
-    robust *self = instance;
-    p2p_status st = start(self, m);
-
-    return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE) : st;
-}
-
-static p2p_status
-choco_start(void *instance, p2p_context *m)
-{
-    robust *self = instance;
-    p2pi_tamed c;
-    p2p_status st;
-
-    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = start(self, m)) != P2P_OK)
-        return st;
-    return p2pi_open_references(m, "e", 1, c.flags, &self->mix);
-}
+/* ---- a round */
 
 static p2p_status
 robust_send(void *instance, p2p_context *m)
@@ -80,6 +52,40 @@ choco_receive(void *instance, p2p_context *m)
     p2p_vec_axpy(m->x, self->gossip, p2p_view_of(m->g));
     return P2P_OK;
 }
+
+/* ---- start */
+
+static p2p_status
+start(robust *self, p2p_context *m)
+{
+    p2p_status st = p2pi_mixing_step(m, 1, 2, 1);
+
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    return st == P2P_OK && self->momentum > 0 ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : st;
+}
+
+static p2p_status
+gossip_start(void *instance, p2p_context *m)
+{
+    robust *self = instance;
+    p2p_status st = start(self, m);
+
+    return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE) : st;
+}
+
+static p2p_status
+choco_start(void *instance, p2p_context *m)
+{
+    robust *self = instance;
+    p2pi_tamed c;
+    p2p_status st;
+
+    if ((st = p2pi_auto_gossip(m, &c, &self->gossip)) != P2P_OK || (st = start(self, m)) != P2P_OK)
+        return st;
+    return p2pi_open_references(m, "e", 1, c.flags, &self->mix);
+}
+
+/* ---- the tables */
 
 static const p2p_stage gossip_stages[] = { { p2pi_at_x, robust_send, NULL, gossip_receive } };
 static const p2p_stage choco_stages[] = { { p2pi_at_x, robust_send, NULL, choco_receive } };

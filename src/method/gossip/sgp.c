@@ -19,20 +19,6 @@ typedef struct {
 } sgp;
 
 static p2p_status
-sgp_start(void *instance, p2p_context *m)
-{
-    sgp *self = instance;
-    p2p_status st;
-
-    if ((st = p2p_auto_step(m, 1, 2)) != P2P_OK || (st = p2pi_open_plain(m, &self->mix_v, P2P_GOSSIP, 0)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->mix_w, P2P_GOSSIP, P2P_NUMBER)) != P2P_OK ||
-        (st = p2pi_copy_of_x(m, "v", P2P_OWN, &self->v)) != P2P_OK)
-        return st;
-    self->w = 1;
-    return p2p_number(m, "w", P2P_OWN, &self->w);
-}
-
-static p2p_status
 sgp_send(void *instance, p2p_context *m)
 {
     sgp *self = instance;
@@ -52,6 +38,20 @@ sgp_receive(void *instance, p2p_context *m)
     if (st == P2P_OK && (st = p2p_receive(m, self->mix_w, (p2p_vec){ &self->w, 1, P2P_F64 })) == P2P_OK)
         p2p_vec_combine(m->x, 1 / self->w, p2p_view_of(self->v), 0, p2p_view_of(self->v));
     return st;
+}
+
+static p2p_status
+sgp_start(void *instance, p2p_context *m)
+{
+    sgp *self = instance;
+    p2p_status st;
+
+    if ((st = p2p_auto_step(m, 1, 2)) != P2P_OK || (st = p2pi_open_plain(m, &self->mix_v, P2P_GOSSIP, 0)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mix_w, P2P_GOSSIP, P2P_NUMBER)) != P2P_OK ||
+        (st = p2pi_copy_of_x(m, "v", P2P_OWN, &self->v)) != P2P_OK)
+        return st;
+    self->w = 1;
+    return p2p_number(m, "w", P2P_OWN, &self->w);
 }
 
 static const p2p_stage stages[] = { { p2pi_at_x, sgp_send, NULL, sgp_receive } };

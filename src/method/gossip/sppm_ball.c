@@ -28,41 +28,7 @@ typedef struct {
     double distance; /* hops from the centre; -1: its vector has not arrived */
 } ball;
 
-static p2p_status
-choose_step(ball *self, p2p_context *m)
-{
-    const double L = m->setting->smoothness;
-    double factor;
-
-    if (p2p_is_auto(self->gamma) && !(L > 0))
-        return p2p_fail(P2P_EINVAL, "method \"sppm-ball\": gamma=auto needs the smoothness constant L, which the "
-                                    "problem does not give; give a number, as gamma=1");
-    p2pi_if_auto(&self->gamma, 0.1 / L);
-    factor = L > 0 ? 1 / (1 + 1 / (self->gamma * L)) : 1;
-    return p2p_auto_step(m, factor, 2 * factor);
-}
-
-static p2p_status
-ball_start(void *instance, p2p_context *m)
-{
-    ball *self = instance;
-    const size_t passes = 2 * (size_t)self->radius, diameter = m->setting->diameter;
-    p2p_status st;
-
-    if (m->setting->topology != 0)
-        return p2p_fail(P2P_ENOTSUP, "method \"sppm-ball\": a cohort works for several rounds: expected a topology "
-                                     "that is the same in all of them, and undirected");
-    self->period = (uint32_t)((size_t)self->inner + 1 + (diameter > 0 ? diameter - 1 : 0) / passes);
-    self->distance = -1;
-    p2p_repeat(m, passes);
-    if ((st = choose_step(self, m)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->near, P2P_GOSSIP, P2P_SILENT)) != P2P_OK ||
-        (st = p2p_vector(m, "y", P2P_OWN, 0, &self->y)) != P2P_OK ||
-        (st = p2p_number(m, "leads", P2P_OWN, &self->leads)) != P2P_OK ||
-        (st = p2p_number(m, "distance", P2P_OWN, &self->distance)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
-}
+/* ---- a round */
 
 /* Returns the number of this round within the flood. It is negative while the cohort works. */
 static int64_t
@@ -168,6 +134,48 @@ ball_receive(void *instance, p2p_context *m)
         }
     return P2P_OK;
 }
+
+/* ---- automatic parameters */
+
+static p2p_status
+choose_step(ball *self, p2p_context *m)
+{
+    const double L = m->setting->smoothness;
+    double factor;
+
+    if (p2p_is_auto(self->gamma) && !(L > 0))
+        return p2p_fail(P2P_EINVAL, "method \"sppm-ball\": gamma=auto needs the smoothness constant L, which the "
+                                    "problem does not give; give a number, as gamma=1");
+    p2pi_if_auto(&self->gamma, 0.1 / L);
+    factor = L > 0 ? 1 / (1 + 1 / (self->gamma * L)) : 1;
+    return p2p_auto_step(m, factor, 2 * factor);
+}
+
+/* ---- start */
+
+static p2p_status
+ball_start(void *instance, p2p_context *m)
+{
+    ball *self = instance;
+    const size_t passes = 2 * (size_t)self->radius, diameter = m->setting->diameter;
+    p2p_status st;
+
+    if (m->setting->topology != 0)
+        return p2p_fail(P2P_ENOTSUP, "method \"sppm-ball\": a cohort works for several rounds: expected a topology "
+                                     "that is the same in all of them, and undirected");
+    self->period = (uint32_t)((size_t)self->inner + 1 + (diameter > 0 ? diameter - 1 : 0) / passes);
+    self->distance = -1;
+    p2p_repeat(m, passes);
+    if ((st = choose_step(self, m)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->near, P2P_GOSSIP, P2P_SILENT)) != P2P_OK ||
+        (st = p2p_vector(m, "y", P2P_OWN, 0, &self->y)) != P2P_OK ||
+        (st = p2p_number(m, "leads", P2P_OWN, &self->leads)) != P2P_OK ||
+        (st = p2p_number(m, "distance", P2P_OWN, &self->distance)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { ball_point, ball_send, NULL, ball_receive } };
 static const p2p_option ball_options[] = {

@@ -34,54 +34,7 @@ typedef struct {
     int gossips, warned;
 } a2sgd;
 
-static p2p_status
-open_means(a2sgd *self, p2p_context *m)
-{
-    const p2p_collective_config pairs = { .compressor = "identity", .dim = 2 * self->blocks + 1 };
-    const p2p_collective_config models = { .compressor = "identity", .dim = self->averaged };
-    p2p_status st = p2pi_open_sum(m, &self->pairs, "identity", 2 * self->blocks, 0);
-
-    self->gossips = st == P2P_ENOTSUP;
-    if (self->gossips)
-        st = p2p_open(m, &self->pairs, &pairs);
-    if (st != P2P_OK || self->sync == 0)
-        return st;
-    return self->gossips ? p2p_open(m, &self->models, &models)
-                         : p2pi_open_sum(m, &self->models, "identity", self->averaged, 1);
-}
-
-static p2p_status
-start(a2sgd *self, p2p_context *m, size_t averaged)
-{
-    p2p_status st;
-
-    self->averaged = averaged;
-    self->blocks = 1;
-    if (self->per == PER_LAYER)
-        p2p_problem_layers(m->problem, &self->blocks, &self->layers);
-    if ((self->own = p2p_alloc(m, 2 * self->blocks * sizeof *self->own)) == NULL)
-        return P2P_ENOMEM;
-    if ((st = p2pi_optimiser_auto_step(&self->optimiser_options, m, 1)) != P2P_OK ||
-        (st = open_means(self, m)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 2 * self->blocks + (size_t)self->gossips, &self->message)) != P2P_OK)
-        return st;
-    return p2pi_optimiser_start(&self->optimiser, m, &self->optimiser_options);
-}
-
-static p2p_status
-a2sgd_start(void *instance, p2p_context *m)
-{
-    return start(instance, m, m->x.dim);
-}
-
-static p2p_status
-a2sgd_plus_start(void *instance, p2p_context *m)
-{
-    a2sgd *self = instance;
-
-    self->sync = 1;
-    return start(self, m, p2p_count_of(self->k, m->x.dim));
-}
+/* ---- a round */
 
 static p2p_vec
 block_of(const a2sgd *self, p2p_vec g, size_t b)
@@ -173,6 +126,59 @@ receive_model(void *instance, p2p_context *m)
     }
     return st;
 }
+
+/* ---- start */
+
+static p2p_status
+open_means(a2sgd *self, p2p_context *m)
+{
+    const p2p_collective_config pairs = { .compressor = "identity", .dim = 2 * self->blocks + 1 };
+    const p2p_collective_config models = { .compressor = "identity", .dim = self->averaged };
+    p2p_status st = p2pi_open_sum(m, &self->pairs, "identity", 2 * self->blocks, 0);
+
+    self->gossips = st == P2P_ENOTSUP;
+    if (self->gossips)
+        st = p2p_open(m, &self->pairs, &pairs);
+    if (st != P2P_OK || self->sync == 0)
+        return st;
+    return self->gossips ? p2p_open(m, &self->models, &models)
+                         : p2pi_open_sum(m, &self->models, "identity", self->averaged, 1);
+}
+
+static p2p_status
+start(a2sgd *self, p2p_context *m, size_t averaged)
+{
+    p2p_status st;
+
+    self->averaged = averaged;
+    self->blocks = 1;
+    if (self->per == PER_LAYER)
+        p2p_problem_layers(m->problem, &self->blocks, &self->layers);
+    if ((self->own = p2p_alloc(m, 2 * self->blocks * sizeof *self->own)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2pi_optimiser_auto_step(&self->optimiser_options, m, 1)) != P2P_OK ||
+        (st = open_means(self, m)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 2 * self->blocks + (size_t)self->gossips, &self->message)) != P2P_OK)
+        return st;
+    return p2pi_optimiser_start(&self->optimiser, m, &self->optimiser_options);
+}
+
+static p2p_status
+a2sgd_start(void *instance, p2p_context *m)
+{
+    return start(instance, m, m->x.dim);
+}
+
+static p2p_status
+a2sgd_plus_start(void *instance, p2p_context *m)
+{
+    a2sgd *self = instance;
+
+    self->sync = 1;
+    return start(self, m, p2p_count_of(self->k, m->x.dim));
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { p2pi_at_x, send_pairs, NULL, receive_pairs },
                                     { NULL, send_model, NULL, receive_model } };

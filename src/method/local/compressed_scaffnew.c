@@ -26,45 +26,7 @@ typedef struct {
     p2p_vec w, h, mask, senders;
 } owned;
 
-/* If mu is unknown, L / mu counts as 25. */
-static p2p_status
-choose(owned *self, p2p_context *m)
-{
-    const p2p_setting *at = m->setting;
-    const double n = (double)at->nodes, inverse = at->convexity > 0 ? at->convexity / at->smoothness : 0.04;
-    double s;
-
-    if (self->owners == 0)
-        self->owners = (int64_t)fmin(n, fmax(fmax(2, floor(n / (double)at->dim)), floor(self->down_cost * n)));
-    s = (double)self->owners;
-    p2pi_if_auto(&self->p, s > 1 ? fmin(1, sqrt((n - 1) / (s - 1) * inverse)) : 1);
-    p2pi_if_auto(&self->eta, n > 1 ? n * (s - 1) / (s * (n - 1)) : 1);
-    return p2p_auto_step(m, 2 / (1 + (at->convexity > 0 ? inverse : 0)) * (1 - 1e-9), 2);
-}
-
-static p2p_status
-owned_start(void *instance, p2p_context *m)
-{
-    owned *self = instance;
-    const int64_t nodes = (int64_t)m->setting->nodes, least = nodes < 2 ? nodes : 2;
-    char spec[48];
-    const p2p_collective_config up = { .route = P2P_GATHER, .compressor = spec, .flags = P2P_OPTIONAL };
-    p2p_status st;
-
-    if ((st = p2pi_open_plain(m, &self->down, P2P_BROADCAST, 0)) != P2P_OK || (st = choose(self, m)) != P2P_OK)
-        return st;
-    if (self->owners < least || self->owners > nodes)
-        return p2p_fail(P2P_EINVAL, "method \"%s\": s=%lld: expected %lld to %lld workers per entry, or 0 for auto",
-                        m->setting->method, (long long)self->owners, (long long)least, (long long)nodes);
-    snprintf(spec, sizeof spec, "perm:s=%lld", (long long)self->owners);
-    if ((st = p2p_open(m, &self->up, &up)) != P2P_OK || (st = p2pi_copy_of_x(m, "w", P2P_OWN, &self->w)) != P2P_OK ||
-        (st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK)
-        return st;
-    if ((st = p2pi_open_plain(m, &self->balance, P2P_ALL_REDUCE, 0)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->senders)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->mask);
-}
+/* ---- a round */
 
 static int
 averages(const owned *self, const p2p_context *m)
@@ -179,6 +141,52 @@ centre_variate(void *instance, p2p_context *m)
         p2p_vec_axpy(self->h, -1, p2p_view_of(m->g));
     return st;
 }
+
+/* ---- automatic parameters */
+
+/* If mu is unknown, L / mu counts as 25. */
+static p2p_status
+choose(owned *self, p2p_context *m)
+{
+    const p2p_setting *at = m->setting;
+    const double n = (double)at->nodes, inverse = at->convexity > 0 ? at->convexity / at->smoothness : 0.04;
+    double s;
+
+    if (self->owners == 0)
+        self->owners = (int64_t)fmin(n, fmax(fmax(2, floor(n / (double)at->dim)), floor(self->down_cost * n)));
+    s = (double)self->owners;
+    p2pi_if_auto(&self->p, s > 1 ? fmin(1, sqrt((n - 1) / (s - 1) * inverse)) : 1);
+    p2pi_if_auto(&self->eta, n > 1 ? n * (s - 1) / (s * (n - 1)) : 1);
+    return p2p_auto_step(m, 2 / (1 + (at->convexity > 0 ? inverse : 0)) * (1 - 1e-9), 2);
+}
+
+/* ---- start */
+
+static p2p_status
+owned_start(void *instance, p2p_context *m)
+{
+    owned *self = instance;
+    const int64_t nodes = (int64_t)m->setting->nodes, least = nodes < 2 ? nodes : 2;
+    char spec[48];
+    const p2p_collective_config up = { .route = P2P_GATHER, .compressor = spec, .flags = P2P_OPTIONAL };
+    p2p_status st;
+
+    if ((st = p2pi_open_plain(m, &self->down, P2P_BROADCAST, 0)) != P2P_OK || (st = choose(self, m)) != P2P_OK)
+        return st;
+    if (self->owners < least || self->owners > nodes)
+        return p2p_fail(P2P_EINVAL, "method \"%s\": s=%lld: expected %lld to %lld workers per entry, or 0 for auto",
+                        m->setting->method, (long long)self->owners, (long long)least, (long long)nodes);
+    snprintf(spec, sizeof spec, "perm:s=%lld", (long long)self->owners);
+    if ((st = p2p_open(m, &self->up, &up)) != P2P_OK || (st = p2pi_copy_of_x(m, "w", P2P_OWN, &self->w)) != P2P_OK ||
+        (st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK)
+        return st;
+    if ((st = p2pi_open_plain(m, &self->balance, P2P_ALL_REDUCE, 0)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->senders)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->mask);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { local_model, send_entries, NULL, receive_entries },
                                     { NULL, send_mean, NULL, receive_mean },

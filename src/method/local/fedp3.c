@@ -45,89 +45,6 @@ entries_of(const trained_layer *l, p2p_vec x)
     return p2pi_slice(x, l->from, l->dim);
 }
 
-/* ---- start */
-
-static p2p_status
-find_layers(fedp3 *self, const p2p_context *m)
-{
-    const p2p_layer *layer;
-    size_t count;
-
-    p2p_problem_layers(m->problem, &count, &layer);
-    for (size_t i = 0; i < count; i++) {
-        const size_t entries = layer[i].rows * layer[i].cols;
-
-        if (i > 0 && layer[i].cols == 1) {
-            self->layer[self->layers - 1].dim += entries;
-            continue;
-        }
-        if (self->layers == LAYERS_MAX)
-            return p2p_fail(P2P_ENOTSUP, "method \"fedp3\": more than %d layers", LAYERS_MAX);
-        self->layer[self->layers++] =
-            (trained_layer){ .from = layer[i].offset, .dim = entries, .rows = layer[i].rows, .cols = layer[i].cols };
-    }
-    return P2P_OK;
-}
-
-/* Each node trains the last layer and some random others. */
-static void
-assign_layers(fedp3 *self, p2p_context *m)
-{
-    const size_t others = self->layers - 1;
-    size_t order[LAYERS_MAX], trainers[LAYERS_MAX] = { 0 }, idle = others;
-
-    self->layer[others].own = 1;
-    for (uint32_t node = 0; node < m->setting->nodes; node++) {
-        p2p_random r = p2p_random_open(m->setting->seed, node, 0, P2P_STREAM_TOPOLOGY);
-
-        p2p_random_permutation(&r, others, order);
-        for (size_t i = 0; i < others && i + 1 < (size_t)self->trained; i++) {
-            idle -= trainers[order[i]]++ == 0;
-            self->layer[order[i]].own |= node == m->setting->rank;
-        }
-    }
-    if (idle > 0)
-        p2p_warn(m, "method \"fedp3\": no node trains %zu of %zu layers: use more layers=", idle, self->layers);
-}
-
-/* Only a star needs a broadcast. */
-static p2p_status
-open_layer(trained_layer *l, p2p_context *m)
-{
-    const size_t roots = m->setting->roots;
-    p2p_collective_config config = { .route = roots > 0 ? P2P_GATHER : P2P_GOSSIP,
-                                     .compressor = "identity",
-                                     .dim = l->dim + 1,
-                                     .flags = P2P_OPTIONAL };
-    const p2p_status st = p2p_open(m, &l->up, &config);
-
-    config.route = P2P_BROADCAST;
-    return st == P2P_OK && roots > 0 && roots < m->setting->nodes ? p2p_open(m, &l->down, &config) : st;
-}
-
-static p2p_status
-fedp3_start(void *instance, p2p_context *m)
-{
-    fedp3 *self = instance;
-    size_t most = 0;
-    p2p_status st = find_layers(self, m);
-
-    for (size_t l = 0; l < self->layers && st == P2P_OK; l++) {
-        most = self->layer[l].dim > most ? self->layer[l].dim : most;
-        st = open_layer(&self->layer[l], m);
-    }
-    if (st != P2P_OK || (st = p2p_auto_step(m, 1, 2)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->w)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, most + 1, &self->message)) != P2P_OK)
-        return st;
-    assign_layers(self, m);
-    p2p_repeat(m, (size_t)self->tau);
-    self->weight = self->agg == WEIGHTED ? (double)p2p_problem_samples(m->problem) : 1;
-    self->kept = p2p_alloc(m, most * sizeof *self->kept);
-    self->work = p2p_alloc(m, p2p_largest_work(most));
-    return self->kept != NULL && self->work != NULL ? P2P_OK : P2P_ENOMEM;
-}
-
 /* ---- pruning */
 
 static void
@@ -187,7 +104,7 @@ borrow_layers(fedp3 *self, const p2p_context *m)
     }
 }
 
-/* ---- rounds */
+/* ---- a round */
 
 static p2p_view
 pruned_model(void *instance, p2p_context *m)
@@ -316,6 +233,91 @@ receive_means(void *instance, p2p_context *m)
     }
     return st;
 }
+
+/* ---- start */
+
+static p2p_status
+find_layers(fedp3 *self, const p2p_context *m)
+{
+    const p2p_layer *layer;
+    size_t count;
+
+    p2p_problem_layers(m->problem, &count, &layer);
+    for (size_t i = 0; i < count; i++) {
+        const size_t entries = layer[i].rows * layer[i].cols;
+
+        if (i > 0 && layer[i].cols == 1) {
+            self->layer[self->layers - 1].dim += entries;
+            continue;
+        }
+        if (self->layers == LAYERS_MAX)
+            return p2p_fail(P2P_ENOTSUP, "method \"fedp3\": more than %d layers", LAYERS_MAX);
+        self->layer[self->layers++] =
+            (trained_layer){ .from = layer[i].offset, .dim = entries, .rows = layer[i].rows, .cols = layer[i].cols };
+    }
+    return P2P_OK;
+}
+
+/* Each node trains the last layer and some random others. */
+static void
+assign_layers(fedp3 *self, p2p_context *m)
+{
+    const size_t others = self->layers - 1;
+    size_t order[LAYERS_MAX], trainers[LAYERS_MAX] = { 0 }, idle = others;
+
+    self->layer[others].own = 1;
+    for (uint32_t node = 0; node < m->setting->nodes; node++) {
+        p2p_random r = p2p_random_open(m->setting->seed, node, 0, P2P_STREAM_TOPOLOGY);
+
+        p2p_random_permutation(&r, others, order);
+        for (size_t i = 0; i < others && i + 1 < (size_t)self->trained; i++) {
+            idle -= trainers[order[i]]++ == 0;
+            self->layer[order[i]].own |= node == m->setting->rank;
+        }
+    }
+    if (idle > 0)
+        p2p_warn(m, "method \"fedp3\": no node trains %zu of %zu layers: use more layers=", idle, self->layers);
+}
+
+/* Only a star needs a broadcast. */
+static p2p_status
+open_layer(trained_layer *l, p2p_context *m)
+{
+    const size_t roots = m->setting->roots;
+    p2p_collective_config config = { .route = roots > 0 ? P2P_GATHER : P2P_GOSSIP,
+                                     .compressor = "identity",
+                                     .dim = l->dim + 1,
+                                     .flags = P2P_OPTIONAL };
+    const p2p_status st = p2p_open(m, &l->up, &config);
+
+    config.route = P2P_BROADCAST;
+    return st == P2P_OK && roots > 0 && roots < m->setting->nodes ? p2p_open(m, &l->down, &config) : st;
+}
+
+static p2p_status
+fedp3_start(void *instance, p2p_context *m)
+{
+    fedp3 *self = instance;
+    size_t most = 0;
+    p2p_status st = find_layers(self, m);
+
+    for (size_t l = 0; l < self->layers && st == P2P_OK; l++) {
+        most = self->layer[l].dim > most ? self->layer[l].dim : most;
+        st = open_layer(&self->layer[l], m);
+    }
+    if (st != P2P_OK || (st = p2p_auto_step(m, 1, 2)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->w)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, most + 1, &self->message)) != P2P_OK)
+        return st;
+    assign_layers(self, m);
+    p2p_repeat(m, (size_t)self->tau);
+    self->weight = self->agg == WEIGHTED ? (double)p2p_problem_samples(m->problem) : 1;
+    self->kept = p2p_alloc(m, most * sizeof *self->kept);
+    self->work = p2p_alloc(m, p2p_largest_work(most));
+    return self->kept != NULL && self->work != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { pruned_model, send_layers, NULL, receive_layers },
                                     { NULL, send_means, NULL, receive_means } };

@@ -21,26 +21,7 @@ typedef struct {
     p2p_vec e;
 } liec;
 
-static p2p_status
-open_links(void *instance, p2p_context *m)
-{
-    liec *self = instance;
-    static const char *const exact[] = { "identity", NULL };
-    const unsigned flags = self->base.layers ? P2P_BY_LAYERS : 0;
-    const p2p_collective_config up = { .route = P2P_GATHER, .others = exact, .flags = flags };
-    const p2p_collective_config down = {
-        .route = P2P_BROADCAST, .compressor = p2pi_down_spec(&self->base, m), .others = exact, .flags = flags
-    };
-    p2p_status st;
-
-    if ((st = p2p_open(m, &self->base.up, &up)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->models, P2P_GATHER, 0)) != P2P_OK ||
-        (st = p2p_open(m, &self->base.down, &down)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->mean, P2P_BROADCAST, 0)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->r)) != P2P_OK)
-        return st;
-    return p2p_vector(m, "e", P2P_COMMON, 0, &self->e);
-}
+/* ---- a round */
 
 static int
 averages(const liec *self, const p2p_context *m)
@@ -101,6 +82,31 @@ receive_down(void *instance, p2p_context *m)
     p2p_vec_axpy(m->x, -m->step, p2p_view_of(v));
     return P2P_OK;
 }
+
+/* ---- start */
+
+static p2p_status
+open_links(void *instance, p2p_context *m)
+{
+    liec *self = instance;
+    static const char *const exact[] = { "identity", NULL };
+    const unsigned flags = self->base.layers ? P2P_BY_LAYERS : 0;
+    const p2p_collective_config up = { .route = P2P_GATHER, .others = exact, .flags = flags };
+    const p2p_collective_config down = {
+        .route = P2P_BROADCAST, .compressor = p2pi_down_spec(&self->base, m), .others = exact, .flags = flags
+    };
+    p2p_status st;
+
+    if ((st = p2p_open(m, &self->base.up, &up)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->models, P2P_GATHER, 0)) != P2P_OK ||
+        (st = p2p_open(m, &self->base.down, &down)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mean, P2P_BROADCAST, 0)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->r)) != P2P_OK)
+        return st;
+    return p2p_vector(m, "e", P2P_COMMON, 0, &self->e);
+}
+
+/* ---- the tables */
 
 static const p2pi_link uplink = { .start = open_links, .send = send_up, .receive = receive_up };
 static const p2pi_link downlink = { .send = send_down, .receive = receive_down };

@@ -33,58 +33,7 @@ typedef struct {
     size_t solver_steps;
 } scafflix;
 
-/* ---- start */
-
-static int
-read_fraction(const char *text, size_t len, double *out)
-{
-    static const p2p_option options[] = { { "a", P2P_OPT_REAL, "1", "(0", "1", "", 0 }, P2PI_END };
-    static const p2p_entry entry = { "alpha", "", "", options, sizeof(double) };
-    char pair[P2P_TEXT_MAX + 2];
-
-    snprintf(pair, sizeof pair, "a=%.*s", (int)len, text);
-    return p2p_options_parse("option", &entry, pair, out) == P2P_OK;
-}
-
-static p2p_status
-read_alpha(scafflix *self, const p2p_context *m)
-{
-    size_t count = 0, len;
-    double value;
-
-    for (const char *at = self->alphas.s; *at != '\0'; at += len + (at[len] == '/'), count++) {
-        len = strcspn(at, "/");
-        if (!read_fraction(at, len, &value))
-            return p2p_fail(
-                P2P_EINVAL,
-                "method \"scafflix\": alpha=%s: expected numbers above 0, at most 1, one for all nodes or "
-                "as in 0.3/1 one for each",
-                self->alphas.s);
-        if (count == 0 || count == m->setting->rank)
-            self->alpha = value;
-    }
-    if (count == 1 || count == m->setting->nodes)
-        return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "method \"scafflix\": alpha=%s: %zu numbers for %zu nodes", self->alphas.s, count,
-                    m->setting->nodes);
-}
-
-static p2p_status
-choose_step(scafflix *self, p2p_context *m)
-{
-    double smoothness, convexity;
-    p2p_status st;
-
-    m->step = self->common.step = self->step;
-    if (!p2p_is_auto(self->step))
-        return P2P_OK;
-    if ((st = p2p_problem_constants(m->problem, &smoothness, &convexity)) != P2P_OK)
-        return st;
-    if (!(smoothness > 0))
-        return p2p_fail(P2P_EINVAL, "method \"scafflix\": step=auto: the problem's L is unknown; give a step");
-    m->step = self->common.step = p2p_auto_factor(self->step) / smoothness;
-    return P2P_OK;
-}
+/* ---- a round */
 
 /* Reports use the last common model, because local steps can go below the minimum of the personalised objective. */
 static void
@@ -92,30 +41,6 @@ personalise(const scafflix *self, const p2p_context *m, p2p_vec z)
 {
     p2p_vec_combine(z, self->alpha, p2p_view_of(m->x), 1 - self->alpha, p2p_view_of(self->optimum));
 }
-
-static p2p_status
-scafflix_start(void *instance, p2p_context *m)
-{
-    scafflix *self = instance;
-    p2p_status st;
-
-    p2pi_if_auto(&self->p, p2pi_averaging_probability(m->setting));
-    if ((st = read_alpha(self, m)) != P2P_OK || (st = choose_step(self, m)) != P2P_OK ||
-        (st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK ||
-        (st = p2p_vector(m, "own", P2P_OWN, 0, &self->optimum)) != P2P_OK ||
-        (st = p2p_vector(m, "personal", P2P_OWN, 0, &m->personal)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->next)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 1, &self->weight)) != P2P_OK ||
-        (st = p2pi_open_sum(m, &self->models, "identity", m->x.dim, 0)) != P2P_OK)
-        return st;
-    return p2pi_open_sum(m, &self->weights, "identity", 1, 1);
-}
-
-/*
- * ---- the local optimum: accelerated gradient descent with adaptive restarts (O'Donoghue, Candes, Foundations of
- * Computational Mathematics 15, 2015)
- */
 
 static p2p_view
 solver_point(void *instance, p2p_context *m)
@@ -167,8 +92,6 @@ solver_step(void *instance, p2p_context *m)
                  self->local_tol);
 }
 
-/* ---- rounds */
-
 static int
 averages(const scafflix *self, const p2p_context *m)
 {
@@ -219,6 +142,87 @@ scafflix_receive(void *instance, p2p_context *m)
     personalise(self, m, m->personal);
     return P2P_OK;
 }
+
+/* ---- automatic parameters */
+
+static p2p_status
+choose_step(scafflix *self, p2p_context *m)
+{
+    double smoothness, convexity;
+    p2p_status st;
+
+    m->step = self->common.step = self->step;
+    if (!p2p_is_auto(self->step))
+        return P2P_OK;
+    if ((st = p2p_problem_constants(m->problem, &smoothness, &convexity)) != P2P_OK)
+        return st;
+    if (!(smoothness > 0))
+        return p2p_fail(P2P_EINVAL, "method \"scafflix\": step=auto: the problem's L is unknown; give a step");
+    m->step = self->common.step = p2p_auto_factor(self->step) / smoothness;
+    return P2P_OK;
+}
+
+/* ---- start */
+
+static int
+read_fraction(const char *text, size_t len, double *out)
+{
+    static const p2p_option options[] = { { "a", P2P_OPT_REAL, "1", "(0", "1", "", 0 }, P2PI_END };
+    static const p2p_entry entry = { "alpha", "", "", options, sizeof(double) };
+    char pair[P2P_TEXT_MAX + 2];
+
+    snprintf(pair, sizeof pair, "a=%.*s", (int)len, text);
+    return p2p_options_parse("option", &entry, pair, out) == P2P_OK;
+}
+
+static p2p_status
+read_alpha(scafflix *self, const p2p_context *m)
+{
+    size_t count = 0, len;
+    double value;
+
+    for (const char *at = self->alphas.s; *at != '\0'; at += len + (at[len] == '/'), count++) {
+        len = strcspn(at, "/");
+        if (!read_fraction(at, len, &value))
+            return p2p_fail(
+                P2P_EINVAL,
+                "method \"scafflix\": alpha=%s: expected numbers above 0, at most 1, one for all nodes or "
+                "as in 0.3/1 one for each",
+                self->alphas.s);
+        if (count == 0 || count == m->setting->rank)
+            self->alpha = value;
+    }
+    if (count == 1 || count == m->setting->nodes)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "method \"scafflix\": alpha=%s: %zu numbers for %zu nodes", self->alphas.s, count,
+                    m->setting->nodes);
+}
+
+static p2p_status
+scafflix_start(void *instance, p2p_context *m)
+{
+    scafflix *self = instance;
+    p2p_status st;
+
+    p2pi_if_auto(&self->p, p2pi_averaging_probability(m->setting));
+    if ((st = read_alpha(self, m)) != P2P_OK || (st = choose_step(self, m)) != P2P_OK ||
+        (st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK ||
+        (st = p2p_vector(m, "own", P2P_OWN, 0, &self->optimum)) != P2P_OK ||
+        (st = p2p_vector(m, "personal", P2P_OWN, 0, &m->personal)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->next)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 1, &self->weight)) != P2P_OK ||
+        (st = p2pi_open_sum(m, &self->models, "identity", m->x.dim, 0)) != P2P_OK)
+        return st;
+    return p2pi_open_sum(m, &self->weights, "identity", 1, 1);
+}
+
+/* ---- the tables */
+
+/*
+ * ---- the local optimum: accelerated gradient descent with adaptive restarts (O'Donoghue, Candes, Foundations of
+ * Computational Mathematics 15, 2015)
+ */
 
 static const p2p_stage stages[] = { { personal_model, scafflix_send, NULL, scafflix_receive } };
 

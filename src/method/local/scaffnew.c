@@ -20,20 +20,7 @@ typedef struct {
     p2p_vec y, h;
 } scaffnew;
 
-static p2p_status
-scaffnew_start(void *instance, p2p_context *m)
-{
-    scaffnew *self = instance;
-    p2p_status st;
-
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    p2pi_if_auto(&self->p, p2pi_averaging_probability(m->setting));
-    if ((st = p2p_auto_step(m, 1, 2)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->mean, P2P_ALL_REDUCE, 0)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y)) != P2P_OK)
-        return st;
-    return p2p_vector(m, "h", P2P_OWN, 0, &self->h);
-}
+/* ---- a round */
 
 static int
 averages(const scaffnew *self, const p2p_context *m)
@@ -70,6 +57,25 @@ scaffnew_receive(void *instance, p2p_context *m)
         p2p_vec_combine3(self->h, 1, p2p_view_of(self->h), a, p2p_view_of(m->x), -a, p2p_view_of(self->y));
     return st;
 }
+
+/* ---- start */
+
+static p2p_status
+scaffnew_start(void *instance, p2p_context *m)
+{
+    scaffnew *self = instance;
+    p2p_status st;
+
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    p2pi_if_auto(&self->p, p2pi_averaging_probability(m->setting));
+    if ((st = p2p_auto_step(m, 1, 2)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->mean, P2P_ALL_REDUCE, 0)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y)) != P2P_OK)
+        return st;
+    return p2p_vector(m, "h", P2P_OWN, 0, &self->h);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { p2pi_at_x, scaffnew_send, NULL, scaffnew_receive } };
 

@@ -5,95 +5,6 @@
 
 enum { DIM_MAX = 4096 };
 
-/* ---- start */
-
-static p2p_status
-open_collectives(p2pi_newton *self, p2p_context *m, size_t packed, size_t numbers)
-{
-    const int map = self->base.row.variant;
-    const char *spec = map == P2PI_NEWTON_COIN ? "identity" : NULL;
-    const p2p_memory memory = map == P2PI_NEWTON_COIN ? P2P_FORGET : P2P_REFERENCE;
-    const unsigned flags = map >= P2PI_NEWTON_LAZY ? P2P_SILENT : 0;
-    p2p_collective_config *first = P2PI_GATHER("identity", .memory = memory, .rate = 1, .gain = 1, .dim = packed);
-    const p2p_compressor_constants *c;
-    p2p_status st;
-
-    if ((st = p2p_open(m, &self->base.up, P2PI_GATHER("identity"))) != P2P_OK ||
-        (st = p2p_constants(m, spec, packed, &c, NULL)) != P2P_OK)
-        return st;
-    if (map != P2PI_NEWTON_FEDNL)
-        self->a = 1;
-    p2pi_if_auto(&self->a, c->traits & P2P_UNBIASED ? 1 / (1 + p2pi_omega(c)) : 1);
-    st = p2p_open(
-        m, &self->change,
-        P2PI_GATHER(spec, .name = "H-each", .memory = memory, .rate = self->a, .dim = packed, .flags = flags));
-    first->of = memory == P2P_REFERENCE ? self->change : NULL;
-    if (st != P2P_OK || (st = p2p_open(m, &self->first, first)) != P2P_OK)
-        return st;
-    return p2p_open(m, &self->numbers,
-                    P2PI_GATHER("identity", .name = "z-each", .memory = self->part > 0 ? memory : P2P_FORGET,
-                                .rate = 1, .dim = numbers));
-}
-
-static p2p_status
-allocate(p2pi_newton *self, p2p_context *m, size_t packed, size_t numbers)
-{
-    const size_t d = m->setting->dim;
-    p2p_status st;
-
-    if ((self->work = p2p_alloc(m, (2 * d * d + 2 * d) * sizeof *self->work)) == NULL)
-        return P2P_ENOMEM;
-    if ((st = p2p_vector(m, "H", m->setting->roots > 1 ? P2P_COMMON : P2P_OWN, packed, &self->H)) != P2P_OK ||
-        (st = p2p_vector(m, "own", P2P_OWN, packed, &self->own)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, packed, &self->X)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, packed, &self->Q)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, numbers, &self->l)) != P2P_OK)
-        return st;
-    return self->base.row.variant == P2PI_NEWTON_LAZY ? p2p_vector(m, "y", P2P_OWN, packed, &self->before) : P2P_OK;
-}
-
-/*
- * The problems without a smoothness constant are not convex. The hinge loss has no curvature at x_0, so full steps jump
- * between its linear pieces. Only option 1 can use such Hessians.
- */
-static p2p_status
-check_curvature(const p2pi_newton *self, const p2p_context *m)
-{
-    const int hinge = strncmp(p2p_problem_spec(m->problem), "svm", 3) == 0;
-    double L, mu;
-    const p2p_status st = p2p_problem_constants(m->problem, &L, &mu);
-
-    if (st != P2P_OK || (L > 0 && !hinge) || self->option == 1)
-        return st;
-    if (hinge)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\": full Newton steps diverge on problem svm; use newton-tracking",
-                        m->setting->method);
-    return p2p_fail(P2P_ENOTSUP,
-                    "method \"%s\": problem \"%s\" is not convex; use fednl:option=1,mu=M, which raises the "
-                    "eigenvalues of the Hessian to M, or a gradient method",
-                    m->setting->method, p2p_problem_spec(m->problem));
-}
-
-/* The first Hessian shows that the problem has one, and lets it allocate its memory before the rounds. */
-p2p_status
-p2pi_hessians_start(p2pi_newton *self, p2p_context *m, size_t numbers)
-{
-    const size_t packed = m->setting->dim * (m->setting->dim + 1) / 2;
-    p2p_status st;
-
-    self->base.rate = 1;
-    p2pi_if_auto(&self->mu, m->setting->convexity);
-    if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK || (st = p2pi_need_all_samples(m)) != P2P_OK ||
-        (st = open_collectives(self, m, packed, numbers)) != P2P_OK ||
-        (st = allocate(self, m, packed, numbers)) != P2P_OK)
-        return st;
-    if (self->option == 1 && !(self->mu > 0))
-        return p2p_fail(P2P_EINVAL, "method \"%s\": option=1 needs mu above 0; give mu, or option=2",
-                        m->setting->method);
-    st = p2p_problem_hessian(m->problem, p2p_view_of(m->x), self->work);
-    return st == P2P_OK ? check_curvature(self, m) : st;
-}
-
 /* ---- workers */
 
 static double
@@ -226,4 +137,93 @@ p2pi_hessians_direction(p2pi_newton *self, p2p_context *m, int clips)
         return st;
     p2p_vec_scale(self->base.out, 1 / m->setting->smoothness); /* an indefinite Hessian: take a gradient step */
     return P2P_OK;
+}
+
+/* ---- start */
+
+static p2p_status
+open_collectives(p2pi_newton *self, p2p_context *m, size_t packed, size_t numbers)
+{
+    const int map = self->base.row.variant;
+    const char *spec = map == P2PI_NEWTON_COIN ? "identity" : NULL;
+    const p2p_memory memory = map == P2PI_NEWTON_COIN ? P2P_FORGET : P2P_REFERENCE;
+    const unsigned flags = map >= P2PI_NEWTON_LAZY ? P2P_SILENT : 0;
+    p2p_collective_config *first = P2PI_GATHER("identity", .memory = memory, .rate = 1, .gain = 1, .dim = packed);
+    const p2p_compressor_constants *c;
+    p2p_status st;
+
+    if ((st = p2p_open(m, &self->base.up, P2PI_GATHER("identity"))) != P2P_OK ||
+        (st = p2p_constants(m, spec, packed, &c, NULL)) != P2P_OK)
+        return st;
+    if (map != P2PI_NEWTON_FEDNL)
+        self->a = 1;
+    p2pi_if_auto(&self->a, c->traits & P2P_UNBIASED ? 1 / (1 + p2pi_omega(c)) : 1);
+    st = p2p_open(
+        m, &self->change,
+        P2PI_GATHER(spec, .name = "H-each", .memory = memory, .rate = self->a, .dim = packed, .flags = flags));
+    first->of = memory == P2P_REFERENCE ? self->change : NULL;
+    if (st != P2P_OK || (st = p2p_open(m, &self->first, first)) != P2P_OK)
+        return st;
+    return p2p_open(m, &self->numbers,
+                    P2PI_GATHER("identity", .name = "z-each", .memory = self->part > 0 ? memory : P2P_FORGET,
+                                .rate = 1, .dim = numbers));
+}
+
+static p2p_status
+allocate(p2pi_newton *self, p2p_context *m, size_t packed, size_t numbers)
+{
+    const size_t d = m->setting->dim;
+    p2p_status st;
+
+    if ((self->work = p2p_alloc(m, (2 * d * d + 2 * d) * sizeof *self->work)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2p_vector(m, "H", m->setting->roots > 1 ? P2P_COMMON : P2P_OWN, packed, &self->H)) != P2P_OK ||
+        (st = p2p_vector(m, "own", P2P_OWN, packed, &self->own)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, packed, &self->X)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, packed, &self->Q)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, numbers, &self->l)) != P2P_OK)
+        return st;
+    return self->base.row.variant == P2PI_NEWTON_LAZY ? p2p_vector(m, "y", P2P_OWN, packed, &self->before) : P2P_OK;
+}
+
+/*
+ * The problems without a smoothness constant are not convex. The hinge loss has no curvature at x_0, so full steps jump
+ * between its linear pieces. Only option 1 can use such Hessians.
+ */
+static p2p_status
+check_curvature(const p2pi_newton *self, const p2p_context *m)
+{
+    const int hinge = strncmp(p2p_problem_spec(m->problem), "svm", 3) == 0;
+    double L, mu;
+    const p2p_status st = p2p_problem_constants(m->problem, &L, &mu);
+
+    if (st != P2P_OK || (L > 0 && !hinge) || self->option == 1)
+        return st;
+    if (hinge)
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": full Newton steps diverge on problem svm; use newton-tracking",
+                        m->setting->method);
+    return p2p_fail(P2P_ENOTSUP,
+                    "method \"%s\": problem \"%s\" is not convex; use fednl:option=1,mu=M, which raises the "
+                    "eigenvalues of the Hessian to M, or a gradient method",
+                    m->setting->method, p2p_problem_spec(m->problem));
+}
+
+/* The first Hessian shows that the problem has one, and lets it allocate its memory before the rounds. */
+p2p_status
+p2pi_hessians_start(p2pi_newton *self, p2p_context *m, size_t numbers)
+{
+    const size_t packed = m->setting->dim * (m->setting->dim + 1) / 2;
+    p2p_status st;
+
+    self->base.rate = 1;
+    p2pi_if_auto(&self->mu, m->setting->convexity);
+    if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK || (st = p2pi_need_all_samples(m)) != P2P_OK ||
+        (st = open_collectives(self, m, packed, numbers)) != P2P_OK ||
+        (st = allocate(self, m, packed, numbers)) != P2P_OK)
+        return st;
+    if (self->option == 1 && !(self->mu > 0))
+        return p2p_fail(P2P_EINVAL, "method \"%s\": option=1 needs mu above 0; give mu, or option=2",
+                        m->setting->method);
+    st = p2p_problem_hessian(m->problem, p2p_view_of(m->x), self->work);
+    return st == P2P_OK ? check_curvature(self, m) : st;
 }

@@ -27,15 +27,7 @@ typedef struct {
     double norm; /* of the previous mean gradient; 0 after option=auto has changed to 2 */
 } newton;
 
-static p2p_status
-up_start(void *instance, p2p_context *m)
-{
-    newton *self = instance;
-    p2p_status st = p2pi_hessians_start(&self->n, m, 1);
-
-    self->norm = DBL_MAX;
-    return st == P2P_OK ? p2p_number(m, "norm", P2P_COMMON, &self->norm) : st;
-}
+/* ---- a round */
 
 static p2p_status
 up_send(void *instance, p2p_context *m)
@@ -72,6 +64,20 @@ up_receive(void *instance, p2p_context *m)
         return st;
     return after ? p2pi_hessians_follow(&self->n, m) : P2P_OK;
 }
+
+/* ---- start */
+
+static p2p_status
+up_start(void *instance, p2p_context *m)
+{
+    newton *self = instance;
+    p2p_status st = p2pi_hessians_start(&self->n, m, 1);
+
+    self->norm = DBL_MAX;
+    return st == P2P_OK ? p2p_number(m, "norm", P2P_COMMON, &self->norm) : st;
+}
+
+/* ---- the tables */
 
 static const p2pi_link uplink = { .start = up_start, .send = up_send, .receive = up_receive };
 

@@ -16,6 +16,8 @@ typedef struct {
     p2p_vec g, z;
 } both_ways;
 
+/* ---- a round */
+
 static int
 has_gradient(const both_ways *self, const p2p_context *m)
 {
@@ -26,20 +28,6 @@ static p2p_view
 point(void *instance, p2p_context *m)
 {
     return has_gradient(instance, m) ? p2pi_model(instance, m) : p2p_nothing;
-}
-
-static p2p_status
-start(void *instance, p2p_context *m)
-{
-    both_ways *self = instance;
-    p2p_status st;
-
-    if ((st = p2pi_hessians_start(&self->n, m, 1)) != P2P_OK ||
-        (st = p2p_vector(m, "g", P2P_COMMON, 0, &self->g)) != P2P_OK ||
-        (st = p2pi_copy_of_x(m, "w", P2P_COMMON, &self->n.base.w)) != P2P_OK ||
-        (st = p2p_vector(m, "z", P2P_COMMON, 0, &self->z)) != P2P_OK)
-        return st;
-    return p2pi_open_down(&self->n.base, m, (p2p_collective_config){ 0 });
 }
 
 static p2p_status
@@ -87,6 +75,8 @@ update_w(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+/* ---- automatic parameters */
+
 /* A Hessian that follows w quickly does not fit an old gradient at z, and the step can then overshoot. */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
@@ -97,6 +87,24 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
     p2pi_if_auto(&self->n.p, p2pi_delta(c) > 0.1 ? 1 : 0.5);
     return 1;
 }
+
+/* ---- start */
+
+static p2p_status
+start(void *instance, p2p_context *m)
+{
+    both_ways *self = instance;
+    p2p_status st;
+
+    if ((st = p2pi_hessians_start(&self->n, m, 1)) != P2P_OK ||
+        (st = p2p_vector(m, "g", P2P_COMMON, 0, &self->g)) != P2P_OK ||
+        (st = p2pi_copy_of_x(m, "w", P2P_COMMON, &self->n.base.w)) != P2P_OK ||
+        (st = p2p_vector(m, "z", P2P_COMMON, 0, &self->z)) != P2P_OK)
+        return st;
+    return p2pi_open_down(&self->n.base, m, (p2p_collective_config){ 0 });
+}
+
+/* ---- the tables */
 
 static const p2pi_source source = { .start = start, .point = point, .step = update_w };
 static const p2pi_link uplink = { .send = up_send, .receive = up_receive };

@@ -16,24 +16,7 @@ typedef struct {
     p2p_vec mean; /* (v, l) */
 } some_workers;
 
-static p2p_status
-up_start(void *instance, p2p_context *m)
-{
-    some_workers *self = instance;
-    const size_t count = m->setting->dim + 1;
-    p2p_status st;
-
-    if (self->n.part == 0)
-        self->n.part = (int64_t)(m->setting->nodes + 1) / 2;
-    if ((st = p2pi_check_part(m, self->n.part)) != P2P_OK || (st = p2pi_hessians_start(&self->n, m, count)) != P2P_OK)
-        return st;
-    if (p2p_problem_flags(m->problem) & P2P_PROBLEM_NONCONVEX)
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"%s\" needs positive definite Hessians: problem \"%s\" is not convex; use newton-3pc",
-            m->setting->method, p2p_problem_spec(m->problem));
-    return p2p_vector(m, "z", P2P_COMMON, count, &self->mean);
-}
+/* ---- a round */
 
 static p2p_view
 point(void *instance, p2p_context *m)
@@ -96,6 +79,29 @@ up_receive(void *instance, p2p_context *m)
         p2p_vec_sub(out, p2p_view_of(m->x), p2p_view_of(out));
     return st;
 }
+
+/* ---- start */
+
+static p2p_status
+up_start(void *instance, p2p_context *m)
+{
+    some_workers *self = instance;
+    const size_t count = m->setting->dim + 1;
+    p2p_status st;
+
+    if (self->n.part == 0)
+        self->n.part = (int64_t)(m->setting->nodes + 1) / 2;
+    if ((st = p2pi_check_part(m, self->n.part)) != P2P_OK || (st = p2pi_hessians_start(&self->n, m, count)) != P2P_OK)
+        return st;
+    if (p2p_problem_flags(m->problem) & P2P_PROBLEM_NONCONVEX)
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"%s\" needs positive definite Hessians: problem \"%s\" is not convex; use newton-3pc",
+            m->setting->method, p2p_problem_spec(m->problem));
+    return p2p_vector(m, "z", P2P_COMMON, count, &self->mean);
+}
+
+/* ---- the tables */
 
 static const p2pi_source source = { .point = point };
 static const p2pi_link uplink = { .start = up_start, .send = up_send, .receive = up_receive };

@@ -36,88 +36,6 @@ typedef struct {
     p2pi_trust_region region;
 } newton_tracking;
 
-/* ---- start */
-
-static p2p_status
-tracker_start(tracker *self, p2p_context *m, const p2p_collective_config *config, const char *flows, const char *d)
-{
-    p2p_status st;
-
-    if ((st = p2p_open(m, &self->mixing.mix, config)) != P2P_OK ||
-        (st = p2pi_chebyshev_start(&self->mixing, m, d)) != P2P_OK ||
-        (st = p2p_duals_for(m, self->mixing.mix, flows, &self->flows)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, config->dim, &self->mean);
-}
-
-/*
- * *error is the relative squared error of a message. An unbiased compressor with a large error is scaled down. Its noise
- * makes H indefinite unless the gossip is slow, so its contraction is squared.
- */
-static p2p_status
-start_hessians(newton_tracking *self, p2p_context *m, double *error)
-{
-    const size_t packed = m->setting->dim * (m->setting->dim + 1) / 2;
-    p2p_collective_config config = { .name = "H", .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .dim = packed };
-    const p2p_compressor_constants *c;
-    const p2p_status st = p2p_constants(m, NULL, packed, &c, error);
-
-    if (st != P2P_OK)
-        return st;
-    if (!(c->traits & (P2P_LOSSLESS | P2P_UNBIASED | P2P_CONTRACTIVE)))
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\": compressor \"%s\" is not unbiased or contractive",
-                        m->setting->method, m->setting->compressor);
-    if ((c->traits & P2P_UNBIASED) && *error > 0.25) {
-        config.rate = config.gain = 1 / (1 + *error);
-        *error = 1 - config.rate * config.rate;
-    }
-    return tracker_start(&self->H, m, &config, "H-flows", "H-d");
-}
-
-/*
- * Chebyshev mixing amplifies compression errors, so compressed Hessians are mixed by plain gossip. If a single hop gives the
- * exact means, all nodes compute the same update. x then needs no hop of its own, and travels with t.
- */
-static void
-choose_mixing(newton_tracking *self, p2p_context *m, double error)
-{
-    if (self->hops == P2P_AUTO_INT)
-        for (self->hops = 1; self->hops < HOPS_MAX && p2pi_chebyshev_rate(&self->x, self->hops) > 0.02;)
-            self->hops++;
-    self->lossy = error > 1e-12;
-    if (self->lossy)
-        p2pi_if_auto(&self->gossip, (1 - fmin(error, 0.999)) / fmax(1, m->setting->beta));
-    if (!p2p_is_auto(self->gossip)) {
-        self->H.mixing.gain = self->gossip;
-        self->H.mixing.rho = 0;
-    }
-    self->t_from = m->setting->diameter < HOPS_MAX ? m->setting->diameter : HOPS_MAX;
-    self->t_end = self->t_from + (size_t)self->hops;
-    self->x_from = self->x.rho < 1e-6 && p2p_is_auto(self->gossip) ? self->t_from : self->t_end;
-    p2p_repeat(m, self->x_from + (size_t)self->hops);
-}
-
-static p2p_status
-start(void *instance, p2p_context *m)
-{
-    const p2p_collective_config plain = { .compressor = "identity" };
-    newton_tracking *self = instance;
-    double error = 0;
-    p2p_status st;
-
-    if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK || (st = p2pi_need_all_samples(m)) != P2P_OK ||
-        (st = p2p_auto_step(m, 1, 0)) != P2P_OK || (st = p2pi_trust_region_start(&self->region, m)) != P2P_OK ||
-        (st = p2p_open(m, &self->x.mix, &plain)) != P2P_OK ||
-        (st = p2pi_chebyshev_start(&self->x, m, "d")) != P2P_OK ||
-        (st = tracker_start(&self->t, m, &plain, "t-flows", "t-d")) != P2P_OK ||
-        (st = start_hessians(self, m, &error)) != P2P_OK ||
-        (st = p2p_vector(m, "X", P2P_OWN, self->H.mean.dim, &self->X)) != P2P_OK ||
-        (st = p2pi_common_scale_start(&self->scale, m, self->region.matrix)) != P2P_OK)
-        return st;
-    choose_mixing(self, m, error);
-    return p2p_is_auto(self->gossip) ? P2P_OK : p2pi_check_gossip(m, self->gossip);
-}
-
 /* ---- a round */
 
 static p2p_view
@@ -218,6 +136,92 @@ receive_hop(void *instance, p2p_context *m)
         return st;
     return m->pass + 1 == self->t_end ? update(self, m) : P2P_OK;
 }
+
+/* ---- automatic parameters */
+
+/*
+ * Chebyshev mixing amplifies compression errors, so compressed Hessians are mixed by plain gossip. If a single hop gives the
+ * exact means, all nodes compute the same update. x then needs no hop of its own, and travels with t.
+ */
+static void
+choose_mixing(newton_tracking *self, p2p_context *m, double error)
+{
+    if (self->hops == P2P_AUTO_INT)
+        for (self->hops = 1; self->hops < HOPS_MAX && p2pi_chebyshev_rate(&self->x, self->hops) > 0.02;)
+            self->hops++;
+    self->lossy = error > 1e-12;
+    if (self->lossy)
+        p2pi_if_auto(&self->gossip, (1 - fmin(error, 0.999)) / fmax(1, m->setting->beta));
+    if (!p2p_is_auto(self->gossip)) {
+        self->H.mixing.gain = self->gossip;
+        self->H.mixing.rho = 0;
+    }
+    self->t_from = m->setting->diameter < HOPS_MAX ? m->setting->diameter : HOPS_MAX;
+    self->t_end = self->t_from + (size_t)self->hops;
+    self->x_from = self->x.rho < 1e-6 && p2p_is_auto(self->gossip) ? self->t_from : self->t_end;
+    p2p_repeat(m, self->x_from + (size_t)self->hops);
+}
+
+/* ---- start */
+
+static p2p_status
+tracker_start(tracker *self, p2p_context *m, const p2p_collective_config *config, const char *flows, const char *d)
+{
+    p2p_status st;
+
+    if ((st = p2p_open(m, &self->mixing.mix, config)) != P2P_OK ||
+        (st = p2pi_chebyshev_start(&self->mixing, m, d)) != P2P_OK ||
+        (st = p2p_duals_for(m, self->mixing.mix, flows, &self->flows)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, config->dim, &self->mean);
+}
+
+/*
+ * *error is the relative squared error of a message. An unbiased compressor with a large error is scaled down. Its noise
+ * makes H indefinite unless the gossip is slow, so its contraction is squared.
+ */
+static p2p_status
+start_hessians(newton_tracking *self, p2p_context *m, double *error)
+{
+    const size_t packed = m->setting->dim * (m->setting->dim + 1) / 2;
+    p2p_collective_config config = { .name = "H", .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .dim = packed };
+    const p2p_compressor_constants *c;
+    const p2p_status st = p2p_constants(m, NULL, packed, &c, error);
+
+    if (st != P2P_OK)
+        return st;
+    if (!(c->traits & (P2P_LOSSLESS | P2P_UNBIASED | P2P_CONTRACTIVE)))
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": compressor \"%s\" is not unbiased or contractive",
+                        m->setting->method, m->setting->compressor);
+    if ((c->traits & P2P_UNBIASED) && *error > 0.25) {
+        config.rate = config.gain = 1 / (1 + *error);
+        *error = 1 - config.rate * config.rate;
+    }
+    return tracker_start(&self->H, m, &config, "H-flows", "H-d");
+}
+
+static p2p_status
+start(void *instance, p2p_context *m)
+{
+    const p2p_collective_config plain = { .compressor = "identity" };
+    newton_tracking *self = instance;
+    double error = 0;
+    p2p_status st;
+
+    if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK || (st = p2pi_need_all_samples(m)) != P2P_OK ||
+        (st = p2p_auto_step(m, 1, 0)) != P2P_OK || (st = p2pi_trust_region_start(&self->region, m)) != P2P_OK ||
+        (st = p2p_open(m, &self->x.mix, &plain)) != P2P_OK ||
+        (st = p2pi_chebyshev_start(&self->x, m, "d")) != P2P_OK ||
+        (st = tracker_start(&self->t, m, &plain, "t-flows", "t-d")) != P2P_OK ||
+        (st = start_hessians(self, m, &error)) != P2P_OK ||
+        (st = p2p_vector(m, "X", P2P_OWN, self->H.mean.dim, &self->X)) != P2P_OK ||
+        (st = p2pi_common_scale_start(&self->scale, m, self->region.matrix)) != P2P_OK)
+        return st;
+    choose_mixing(self, m, error);
+    return p2p_is_auto(self->gossip) ? P2P_OK : p2pi_check_gossip(m, self->gossip);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { point, send_hop, NULL, receive_hop } };
 

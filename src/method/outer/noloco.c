@@ -19,17 +19,7 @@ typedef struct {
     p2p_collective *mix;
 } noloco;
 
-static p2p_status
-noloco_start(void *instance, p2p_context *m)
-{
-    noloco *self = instance;
-    p2p_status st;
-
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    st = p2pi_levels_start(&self->levels, m, &self->options, NULL);
-    p2pi_if_auto(&self->gossip, self->options.outer_step);
-    return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, 0) : st;
-}
+/* ---- a round */
 
 static p2p_view
 noloco_point(void *instance, p2p_context *m)
@@ -64,6 +54,22 @@ noloco_receive(void *instance, p2p_context *m)
         p2pi_optimiser_step(&self->levels.outer, m->x, m->g, self->options.outer_step);
     return st;
 }
+
+/* ---- start */
+
+static p2p_status
+noloco_start(void *instance, p2p_context *m)
+{
+    noloco *self = instance;
+    p2p_status st;
+
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    st = p2pi_levels_start(&self->levels, m, &self->options, NULL);
+    p2pi_if_auto(&self->gossip, self->options.outer_step);
+    return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, 0) : st;
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { noloco_point, noloco_send, NULL, noloco_receive } };
 static const p2p_option options[] = {

@@ -80,79 +80,7 @@ piece_of(const streaming *self, const p2p_context *m, p2p_vec fragment, size_t i
     return p2pi_slice(fragment, size_of(self, first, index), size_of(self, first + index, 1));
 }
 
-/* ---- start */
-
-static p2p_status
-choose_pieces(streaming *self, const p2p_setting *at)
-{
-    const size_t most = at->dim < PIECES_MAX ? at->dim : PIECES_MAX;
-
-    self->pieces = self->overlap > 0 ? (size_t)self->overlap : 1;
-    if (self->fragments == P2P_AUTO_INT)
-        self->fragments = 4 * self->pieces <= most ? 4 : 1;
-    if (self->overlap > self->options.tau)
-        return p2p_fail(P2P_EINVAL, "method \"%s\": overlap=%lld: expected at most tau=%zu", at->method,
-                        (long long)self->overlap, self->levels.tau);
-    if (piece_count(self) > most)
-        return p2p_fail(P2P_EINVAL,
-                        "method \"%s\": fragments=%lld and overlap=%lld give %zu pieces: expected at most %zu",
-                        at->method, (long long)self->fragments, (long long)self->overlap, piece_count(self), most);
-    return P2P_OK;
-}
-
-/* Pieces have at most two sizes. Those of one size share their buffers, unless the compressor has a state. */
-static p2p_collective *
-shared_collective(const streaming *self, const p2p_compressor_constants *c, size_t piece)
-{
-    for (size_t i = 0; i < piece && !(c->traits & P2P_STATEFUL); i++)
-        if (size_of(self, i, 1) == size_of(self, piece, 1))
-            return self->mean[i];
-    return NULL;
-}
-
-static p2p_status
-open_pieces(streaming *self, p2p_context *m)
-{
-    p2p_collective_config config = { .route = P2P_ALL_REDUCE, .stream = 1 };
-    const p2p_compressor_constants *c;
-    int biased;
-    p2p_status st = p2pi_is_biased(m, NULL, &biased);
-
-    if (biased && (st = p2pi_check_feedback(m, m->setting->compressor, 0)) == P2P_OK)
-        st = p2p_vector(m, "e", P2P_OWN, 0, &self->error);
-    if (st == P2P_OK)
-        st = p2p_constants(m, NULL, 0, &c, NULL);
-    config.flags = (m->setting->roots == 0 ? P2P_SUMMED | P2P_ONE_MODEL : 0) | (biased ? 0 : P2P_SUM_ONLY);
-    for (size_t i = 0; i < piece_count(self) && st == P2P_OK; i++) {
-        config.dim = size_of(self, i, 1);
-        if ((self->mean[i] = shared_collective(self, c, i)) == NULL)
-            st = p2p_open(m, &self->mean[i], &config);
-    }
-    return st;
-}
-
-/* Without overlap, the fragment travels in one more pass, which has no inner step. */
-static p2p_status
-streaming_start(void *instance, p2p_context *m)
-{
-    streaming *self = instance;
-    p2p_status st;
-
-    if ((st = p2pi_levels_start(&self->levels, m, &self->options, NULL)) != P2P_OK ||
-        (st = choose_pieces(self, m->setting)) != P2P_OK ||
-        (self->levels.y.data == NULL && (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y)) != P2P_OK) ||
-        (st = p2p_vector(m, "drift", P2P_OWN, 0, &self->drift)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, m->x.dim / (size_t)self->fragments + 1, &self->v)) != P2P_OK)
-        return st;
-    if (self->levels.outer.work.data != NULL)
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\": outer=muon needs whole matrices, which fragments cut: use diloco",
-                        m->setting->method);
-    p2p_repeat(m, self->levels.tau + (self->overlap == 0));
-    return open_pieces(self, m);
-}
-
-/* ---- rounds */
+/* ---- a round */
 
 static p2p_status
 streaming_send(void *instance, p2p_context *m)
@@ -237,6 +165,82 @@ streaming_receive(void *instance, p2p_context *m)
     p2p_vec_sub(self->drift, p2p_view_of(m->x), p2p_view_of(self->levels.y));
     return P2P_OK;
 }
+
+/* ---- automatic parameters */
+
+static p2p_status
+choose_pieces(streaming *self, const p2p_setting *at)
+{
+    const size_t most = at->dim < PIECES_MAX ? at->dim : PIECES_MAX;
+
+    self->pieces = self->overlap > 0 ? (size_t)self->overlap : 1;
+    if (self->fragments == P2P_AUTO_INT)
+        self->fragments = 4 * self->pieces <= most ? 4 : 1;
+    if (self->overlap > self->options.tau)
+        return p2p_fail(P2P_EINVAL, "method \"%s\": overlap=%lld: expected at most tau=%zu", at->method,
+                        (long long)self->overlap, self->levels.tau);
+    if (piece_count(self) > most)
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": fragments=%lld and overlap=%lld give %zu pieces: expected at most %zu",
+                        at->method, (long long)self->fragments, (long long)self->overlap, piece_count(self), most);
+    return P2P_OK;
+}
+
+/* ---- start */
+
+/* Pieces have at most two sizes. Those of one size share their buffers, unless the compressor has a state. */
+static p2p_collective *
+shared_collective(const streaming *self, const p2p_compressor_constants *c, size_t piece)
+{
+    for (size_t i = 0; i < piece && !(c->traits & P2P_STATEFUL); i++)
+        if (size_of(self, i, 1) == size_of(self, piece, 1))
+            return self->mean[i];
+    return NULL;
+}
+
+static p2p_status
+open_pieces(streaming *self, p2p_context *m)
+{
+    p2p_collective_config config = { .route = P2P_ALL_REDUCE, .stream = 1 };
+    const p2p_compressor_constants *c;
+    int biased;
+    p2p_status st = p2pi_is_biased(m, NULL, &biased);
+
+    if (biased && (st = p2pi_check_feedback(m, m->setting->compressor, 0)) == P2P_OK)
+        st = p2p_vector(m, "e", P2P_OWN, 0, &self->error);
+    if (st == P2P_OK)
+        st = p2p_constants(m, NULL, 0, &c, NULL);
+    config.flags = (m->setting->roots == 0 ? P2P_SUMMED | P2P_ONE_MODEL : 0) | (biased ? 0 : P2P_SUM_ONLY);
+    for (size_t i = 0; i < piece_count(self) && st == P2P_OK; i++) {
+        config.dim = size_of(self, i, 1);
+        if ((self->mean[i] = shared_collective(self, c, i)) == NULL)
+            st = p2p_open(m, &self->mean[i], &config);
+    }
+    return st;
+}
+
+/* Without overlap, the fragment travels in one more pass, which has no inner step. */
+static p2p_status
+streaming_start(void *instance, p2p_context *m)
+{
+    streaming *self = instance;
+    p2p_status st;
+
+    if ((st = p2pi_levels_start(&self->levels, m, &self->options, NULL)) != P2P_OK ||
+        (st = choose_pieces(self, m->setting)) != P2P_OK ||
+        (self->levels.y.data == NULL && (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y)) != P2P_OK) ||
+        (st = p2p_vector(m, "drift", P2P_OWN, 0, &self->drift)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, m->x.dim / (size_t)self->fragments + 1, &self->v)) != P2P_OK)
+        return st;
+    if (self->levels.outer.work.data != NULL)
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\": outer=muon needs whole matrices, which fragments cut: use diloco",
+                        m->setting->method);
+    p2p_repeat(m, self->levels.tau + (self->overlap == 0));
+    return open_pieces(self, m);
+}
+
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { NULL, streaming_send, streaming_point, streaming_receive } };
 static const p2p_option options[] = {

@@ -3,6 +3,37 @@
 #include <math.h>
 #include <string.h>
 
+/* ---- a round */
+
+void
+p2pi_levels_draw(const p2pi_levels *self, p2p_context *m)
+{
+    m->draw = (uint32_t)(m->round * self->tau + m->pass);
+}
+
+p2p_view
+p2pi_levels_point(const p2pi_levels *self, p2p_context *m)
+{
+    p2pi_levels_draw(self, m);
+    return p2p_view_of(m->pass == 0 ? m->x : self->y);
+}
+
+void
+p2pi_levels_step(p2pi_levels *self, p2p_context *m)
+{
+    if (self->y.data == NULL) {
+        p2p_vec_scale(m->g, m->step);
+        return;
+    }
+    if (m->pass == 0)
+        p2p_vec_copy(self->y, p2p_view_of(m->x));
+    p2pi_optimiser_step(&self->inner, self->y, m->g, m->step);
+    if (p2pi_levels_is_last(self, m))
+        p2p_vec_sub(m->g, p2p_view_of(m->x), p2p_view_of(self->y));
+}
+
+/* ---- automatic parameters */
+
 static void
 choose_defaults(p2pi_levels_options *options, unsigned problem)
 {
@@ -31,6 +62,8 @@ step_share(const p2pi_levels *self, p2p_context *m, const char *compressor)
     return kept * undamped / (double)self->tau;
 }
 
+/* ---- start */
+
 p2p_status
 p2pi_levels_start(p2pi_levels *self, p2p_context *m, p2pi_levels_options *options, const char *compressor)
 {
@@ -49,31 +82,4 @@ p2pi_levels_start(p2pi_levels *self, p2p_context *m, p2pi_levels_options *option
     if (self->tau == 1 && strcmp(options->inner.s, "sgd") == 0)
         return P2P_OK;
     return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y);
-}
-
-void
-p2pi_levels_draw(const p2pi_levels *self, p2p_context *m)
-{
-    m->draw = (uint32_t)(m->round * self->tau + m->pass);
-}
-
-p2p_view
-p2pi_levels_point(const p2pi_levels *self, p2p_context *m)
-{
-    p2pi_levels_draw(self, m);
-    return p2p_view_of(m->pass == 0 ? m->x : self->y);
-}
-
-void
-p2pi_levels_step(p2pi_levels *self, p2p_context *m)
-{
-    if (self->y.data == NULL) {
-        p2p_vec_scale(m->g, m->step);
-        return;
-    }
-    if (m->pass == 0)
-        p2p_vec_copy(self->y, p2p_view_of(m->x));
-    p2pi_optimiser_step(&self->inner, self->y, m->g, m->step);
-    if (p2pi_levels_is_last(self, m))
-        p2p_vec_sub(m->g, p2p_view_of(m->x), p2p_view_of(self->y));
 }

@@ -30,19 +30,6 @@ typedef struct {
 
 /* ---- both gradients, and their uplink */
 
-static p2p_status
-start_points(accelerated *self, p2p_context *m)
-{
-    p2p_status st;
-
-    self->base.gradients = 2;
-    if ((st = p2pi_copy_of_x(m, "z", P2P_COMMON, &self->z)) != P2P_OK ||
-        (st = p2p_vector(m, "at", P2P_COMMON, 0, &self->at)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->g_at)) != P2P_OK)
-        return st;
-    return p2p_number(m, "eta", P2P_COMMON, &self->eta);
-}
-
 static p2p_view
 point(void *instance, p2p_context *m)
 {
@@ -62,6 +49,28 @@ keep_first(void *instance, p2p_context *m)
 }
 
 static p2p_status
+both_send(void *instance, p2p_context *m)
+{
+    const accelerated *self = instance;
+    p2p_status st = p2p_send(m, self->base.up, p2p_view_of(self->g_at));
+
+    return st == P2P_OK ? p2p_send(m, self->slow, p2p_view_of(m->g)) : st;
+}
+
+static p2p_status
+start_points(accelerated *self, p2p_context *m)
+{
+    p2p_status st;
+
+    self->base.gradients = 2;
+    if ((st = p2pi_copy_of_x(m, "z", P2P_COMMON, &self->z)) != P2P_OK ||
+        (st = p2p_vector(m, "at", P2P_COMMON, 0, &self->at)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->g_at)) != P2P_OK)
+        return st;
+    return p2p_number(m, "eta", P2P_COMMON, &self->eta);
+}
+
+static p2p_status
 both_start(void *instance, p2p_context *m)
 {
     accelerated *self = instance;
@@ -72,15 +81,6 @@ both_start(void *instance, p2p_context *m)
     config->of = self->base.up;
     config->agreed_rate = &self->base.lam;
     return st == P2P_OK ? p2p_open(m, &self->slow, config) : st;
-}
-
-static p2p_status
-both_send(void *instance, p2p_context *m)
-{
-    const accelerated *self = instance;
-    p2p_status st = p2p_send(m, self->base.up, p2p_view_of(self->g_at));
-
-    return st == P2P_OK ? p2p_send(m, self->slow, p2p_view_of(m->g)) : st;
 }
 
 static const p2pi_link both = { .start = both_start, .send = both_send, .receive = p2pi_receive_up };
@@ -94,17 +94,6 @@ nesterov_mix(accelerated *self, const p2p_context *m)
 {
     p2p_vec_combine3(self->at, self->o.theta, p2p_view_of(self->z), 0.5, p2p_view_of(self->base.w),
                      0.5 - self->o.theta, p2p_view_of(m->x));
-}
-
-static p2p_status
-nesterov_start(void *instance, p2p_context *m)
-{
-    accelerated *self = instance;
-    p2p_status st = start_points(self, m);
-
-    if (st == P2P_OK && (st = p2pi_copy_of_x(m, "w", P2P_COMMON, &self->base.w)) == P2P_OK)
-        nesterov_mix(self, m);
-    return st;
 }
 
 static p2p_status
@@ -138,6 +127,17 @@ choose_adiana(void *instance, const p2p_setting *at, const p2p_compressor_consta
     p2pi_if_auto(&self->o.gz, self->o.theta > 0 ? step / (2 * (self->o.theta + step * mu)) : step);
     p2pi_if_auto(&self->o.beta, 1 - self->o.gz * mu);
     return factor;
+}
+
+static p2p_status
+nesterov_start(void *instance, p2p_context *m)
+{
+    accelerated *self = instance;
+    p2p_status st = start_points(self, m);
+
+    if (st == P2P_OK && (st = p2pi_copy_of_x(m, "w", P2P_COMMON, &self->base.w)) == P2P_OK)
+        nesterov_mix(self, m);
+    return st;
 }
 
 #define ADIANA_OPTIONS                                                                                               \
@@ -200,18 +200,6 @@ anita_prepare(accelerated *self, const p2p_context *m, uint32_t round, double et
 }
 
 static p2p_status
-anita_start(void *instance, p2p_context *m)
-{
-    accelerated *self = instance;
-    const double sum = 1 + self->b + self->omega;
-    p2p_status st = start_points(self, m);
-
-    if (st == P2P_OK)
-        anita_prepare(self, m, 0, m->step / (9 * sum * sum / (2 * (1 + self->b)) + 1.5));
-    return st;
-}
-
-static p2p_status
 anita_step(void *instance, p2p_context *m)
 {
     accelerated *self = instance;
@@ -235,6 +223,18 @@ choose_canita(void *instance, const p2p_setting *at, const p2p_compressor_consta
     self->senders = p2pi_independent_senders(c, (double)at->nodes);
     self->b = fmin(self->omega, sqrt(self->omega / self->senders) * (1 + self->omega));
     return 1;
+}
+
+static p2p_status
+anita_start(void *instance, p2p_context *m)
+{
+    accelerated *self = instance;
+    const double sum = 1 + self->b + self->omega;
+    p2p_status st = start_points(self, m);
+
+    if (st == P2P_OK)
+        anita_prepare(self, m, 0, m->step / (9 * sum * sum / (2 * (1 + self->b)) + 1.5));
+    return st;
 }
 
 static const p2pi_source anita = { .start = anita_start, .point = point, .compute = keep_first, .step = anita_step };

@@ -1,6 +1,11 @@
 /*
  * Rows that send differences to references in the uplink, and also compress the downlink.
  *
+ *     uplink     q_i = C(g_i - h_i);  G = mean (h_i + q_i);  h_i <- h_i + lam q_i
+ *     artemis    x <- x - step C(G)
+ *     mcm        x <- x - step G at the root;  q = C(x - H);  w = H + q;  H <- H + alpha-down q;  g_i is taken at w
+ *     dore       r = -step G + eta e;  q = C(r);  e <- r - q;  x <- x + beta q
+ *
  * Sources: Philippenko, Dieuleveut, arXiv:2006.14591 (artemis) and arXiv:2102.12528 (mcm); Liu et al.,
  * arXiv:1910.07561 (dore).
  */
@@ -57,6 +62,30 @@ typedef struct {
     p2p_vec e;
 } dore;
 
+static p2p_status
+update_send(void *instance, p2p_context *m)
+{
+    const dore *self = instance;
+
+    if (m->root)
+        p2p_vec_axpby(self->e, -m->step, p2p_view_of(self->base.out), self->eta);
+    return p2p_send(m, self->base.down, p2p_view_of(self->e));
+}
+
+static p2p_status
+update_receive(void *instance, p2p_context *m)
+{
+    const dore *self = instance;
+    p2p_status st = p2p_receive(m, self->base.down, self->base.out);
+
+    if (st != P2P_OK)
+        return st;
+    if (m->root)
+        p2p_vec_axpy(self->e, -1, p2p_view_of(self->base.out));
+    p2p_vec_axpy(m->x, self->beta, p2p_view_of(self->base.out));
+    return P2P_OK;
+}
+
 /*
  * The experiments of the paper use lam = 0.1 and beta = eta = 1. Compressors with a large measured variance need a
  * smaller lam, or eta = 0. In general, e grows from a variance of 1 on. The quantiser of the paper tolerates
@@ -99,30 +128,6 @@ update_start(void *instance, p2p_context *m)
     p2p_status st = p2pi_open_down(&self->base, m, (p2p_collective_config){ 0 });
 
     return st == P2P_OK ? p2p_vector(m, "e-down", P2P_COMMON, 0, &self->e) : st;
-}
-
-static p2p_status
-update_send(void *instance, p2p_context *m)
-{
-    const dore *self = instance;
-
-    if (m->root)
-        p2p_vec_axpby(self->e, -m->step, p2p_view_of(self->base.out), self->eta);
-    return p2p_send(m, self->base.down, p2p_view_of(self->e));
-}
-
-static p2p_status
-update_receive(void *instance, p2p_context *m)
-{
-    const dore *self = instance;
-    p2p_status st = p2p_receive(m, self->base.down, self->base.out);
-
-    if (st != P2P_OK)
-        return st;
-    if (m->root)
-        p2p_vec_axpy(self->e, -1, p2p_view_of(self->base.out));
-    p2p_vec_axpy(m->x, self->beta, p2p_view_of(self->base.out));
-    return P2P_OK;
 }
 
 static const p2pi_link update = { update_start, update_send, update_receive, .separable = 1 };

@@ -21,15 +21,6 @@ typedef struct {
 } cafe;
 
 static p2p_status
-predicted_start(void *instance, p2p_context *m)
-{
-    cafe *self = instance;
-    p2p_status st = p2p_open(m, &self->base.up, P2PI_GATHER(NULL));
-
-    return st == P2P_OK ? p2p_vector(m, "c", P2P_COMMON, 0, &self->c) : st;
-}
-
-static p2p_status
 predicted_send(void *instance, p2p_context *m)
 {
     cafe *self = instance;
@@ -47,6 +38,15 @@ predicted_receive(void *instance, p2p_context *m)
     if (st == P2P_OK && m->root)
         p2p_vec_axpy(self->base.out, 1, p2p_view_of(self->c));
     return st;
+}
+
+static p2p_status
+predicted_start(void *instance, p2p_context *m)
+{
+    cafe *self = instance;
+    p2p_status st = p2p_open(m, &self->base.up, P2PI_GATHER(NULL));
+
+    return st == P2P_OK ? p2p_vector(m, "c", P2P_COMMON, 0, &self->c) : st;
 }
 
 #define PREDICTED .start = predicted_start, .send = predicted_send, .receive = predicted_receive
@@ -89,6 +89,45 @@ static const p2p_option guided_options[] = {
     P2PI_END
 };
 
+/* The gradient of this node is c. */
+static int
+predicts(const cafe *self, const p2p_context *m)
+{
+    return m->root && self->guide == NULL;
+}
+
+static p2p_view
+guide_point(void *instance, p2p_context *m)
+{
+    return predicts(instance, m) ? p2p_view_of(m->x) : p2p_nothing;
+}
+
+static p2p_status
+guide_send(void *instance, p2p_context *m)
+{
+    const cafe *self = instance;
+    p2p_status st = self->guide != NULL ? p2p_problem_grad(self->guide, p2p_view_of(m->x), NULL, 0, m->g) : P2P_OK;
+
+    return st == P2P_OK ? p2p_send(m, self->prediction, p2p_view_of(m->g)) : st;
+}
+
+static p2p_status
+guide_receive(void *instance, p2p_context *m)
+{
+    const cafe *self = instance;
+
+    return p2p_receive(m, self->prediction, self->c);
+}
+
+static p2p_view
+worker_point(void *instance, p2p_context *m)
+{
+    cafe *self = instance;
+
+    self->base.absent = predicts(self, m);
+    return self->base.absent ? p2p_nothing : p2p_view_of(m->x);
+}
+
 static p2p_status
 read_guide(cafe *self, p2p_context *m)
 {
@@ -130,45 +169,6 @@ guided_end(void *instance)
 
     p2p_problem_destroy(&self->guide);
     p2p_data_destroy(&self->rows);
-}
-
-/* The gradient of this node is c. */
-static int
-predicts(const cafe *self, const p2p_context *m)
-{
-    return m->root && self->guide == NULL;
-}
-
-static p2p_view
-guide_point(void *instance, p2p_context *m)
-{
-    return predicts(instance, m) ? p2p_view_of(m->x) : p2p_nothing;
-}
-
-static p2p_status
-guide_send(void *instance, p2p_context *m)
-{
-    const cafe *self = instance;
-    p2p_status st = self->guide != NULL ? p2p_problem_grad(self->guide, p2p_view_of(m->x), NULL, 0, m->g) : P2P_OK;
-
-    return st == P2P_OK ? p2p_send(m, self->prediction, p2p_view_of(m->g)) : st;
-}
-
-static p2p_status
-guide_receive(void *instance, p2p_context *m)
-{
-    const cafe *self = instance;
-
-    return p2p_receive(m, self->prediction, self->c);
-}
-
-static p2p_view
-worker_point(void *instance, p2p_context *m)
-{
-    cafe *self = instance;
-
-    self->base.absent = predicts(self, m);
-    return self->base.absent ? p2p_nothing : p2p_view_of(m->x);
 }
 
 static const p2p_stage guided_stages[] = { { guide_point, guide_send, NULL, guide_receive },

@@ -14,23 +14,6 @@
 
 #include <math.h>
 
-/* The balance adds at most 10 % to the bits, and 2 % without compression. */
-static p2p_status
-open_balance(p2pi_compose *base, p2p_context *m)
-{
-    const p2p_collective_config config = { .route = P2P_ALL_REDUCE,
-                                           .compressor = "identity",
-                                           .flags = P2P_SUMMED | P2P_SUM_ONLY };
-    p2pi_shifts *self = base->link;
-    const p2p_compressor_constants *c;
-    const p2p_status st = p2p_constants(m, p2pi_up_spec(base, m), 0, &c, NULL);
-
-    if (st != P2P_OK)
-        return st;
-    self->balance_every = fmax(50, ceil(10 / p2pi_payload_share(m->setting, c)));
-    return p2p_open(m, &self->balance, &config);
-}
-
 static int
 balances(const p2pi_shifts *self, const p2p_context *m)
 {
@@ -54,22 +37,6 @@ receive_balance(const p2pi_shifts *self, p2p_context *m)
     if (balances(self, m) && (st = p2p_receive(m, self->balance, self->q)) == P2P_OK)
         p2p_vec_axpy(self->h_all, 1, p2p_view_of(self->q));
     return st;
-}
-
-static p2p_status
-open_shifts(p2pi_compose *base, p2p_context *m)
-{
-    p2pi_shifts *self = base->link;
-    p2p_status st;
-
-    if ((st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK ||
-        (st = p2p_vector(m, "h-all", P2P_COMMON, 0, &self->h_all)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q)) != P2P_OK)
-        return st;
-    if (!p2pi_is_summed(base, m))
-        return p2pi_open_up(base, m, "shifts", P2P_STORED);
-    st = p2pi_open_up(base, m, "shifts", P2P_FORGET);
-    return st == P2P_OK ? open_balance(base, m) : st;
 }
 
 static p2p_status
@@ -111,26 +78,40 @@ receive(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-/* ---- shift */
-
-/* The automatic rate is that of diana for an unbiased compressor, else that of ef21. */
+/* The balance adds at most 10 % to the bits, and 2 % without compression. */
 static p2p_status
-shift_start(void *instance, p2p_context *m)
+open_balance(p2pi_compose *base, p2p_context *m)
 {
-    p2pi_compose *base = instance;
+    const p2p_collective_config config = { .route = P2P_ALL_REDUCE,
+                                           .compressor = "identity",
+                                           .flags = P2P_SUMMED | P2P_SUM_ONLY };
     p2pi_shifts *self = base->link;
     const p2p_compressor_constants *c;
-    p2p_status st = p2p_constants(m, p2pi_up_spec(base, m), 0, &c, NULL);
+    const p2p_status st = p2p_constants(m, p2pi_up_spec(base, m), 0, &c, NULL);
 
     if (st != P2P_OK)
         return st;
-    if (c->traits & P2P_STATEFUL)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\": a shift needs a compressor without a memory, not \"%s\"",
-                        m->setting->method, p2pi_up_spec(base, m));
-    p2pi_if_auto(&self->rate, c->traits & P2P_UNBIASED ? 1 / (1 + p2pi_omega(c)) : 1);
-    self->weight = 1;
-    return open_shifts(base, m);
+    self->balance_every = fmax(50, ceil(10 / p2pi_payload_share(m->setting, c)));
+    return p2p_open(m, &self->balance, &config);
 }
+
+static p2p_status
+open_shifts(p2pi_compose *base, p2p_context *m)
+{
+    p2pi_shifts *self = base->link;
+    p2p_status st;
+
+    if ((st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK ||
+        (st = p2p_vector(m, "h-all", P2P_COMMON, 0, &self->h_all)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q)) != P2P_OK)
+        return st;
+    if (!p2pi_is_summed(base, m))
+        return p2pi_open_up(base, m, "shifts", P2P_STORED);
+    st = p2pi_open_up(base, m, "shifts", P2P_FORGET);
+    return st == P2P_OK ? open_balance(base, m) : st;
+}
+
+/* ---- shift */
 
 static p2p_status
 shift_send(void *instance, p2p_context *m)
@@ -157,23 +138,28 @@ shift_finish(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-const p2pi_link p2pi_up_shift = { shift_start, shift_send, receive, .finish = shift_finish };
-
-/* ---- tracking; the memory of the collective holds the shifts, so the compression error is stored here */
-
-/* The shifts already feed the compression error back, so ef=auto does not do it again. */
+/* The automatic rate is that of diana for an unbiased compressor, else that of ef21. */
 static p2p_status
-tracking_start(void *instance, p2p_context *m)
+shift_start(void *instance, p2p_context *m)
 {
     p2pi_compose *base = instance;
     p2pi_shifts *self = base->link;
-    p2p_status st;
+    const p2p_compressor_constants *c;
+    p2p_status st = p2p_constants(m, p2pi_up_spec(base, m), 0, &c, NULL);
 
-    if ((st = p2pi_check_feedback(m, p2pi_up_spec(base, m), base->layers != 0)) != P2P_OK ||
-        (st = open_shifts(base, m)) != P2P_OK)
+    if (st != P2P_OK)
         return st;
-    return base->ef == P2PI_EF_YES ? p2p_vector(m, "e", P2P_OWN, 0, &self->e) : P2P_OK;
+    if (c->traits & P2P_STATEFUL)
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": a shift needs a compressor without a memory, not \"%s\"",
+                        m->setting->method, p2pi_up_spec(base, m));
+    p2pi_if_auto(&self->rate, c->traits & P2P_UNBIASED ? 1 / (1 + p2pi_omega(c)) : 1);
+    self->weight = 1;
+    return open_shifts(base, m);
 }
+
+const p2pi_link p2pi_up_shift = { shift_start, shift_send, receive, .finish = shift_finish };
+
+/* ---- tracking; the memory of the collective holds the shifts, so the compression error is stored here */
 
 static p2p_status
 tracking_send(void *instance, p2p_context *m)
@@ -199,6 +185,20 @@ tracking_finish(void *instance, p2p_context *m)
     (void)m;
     p2p_vec_axpy(self->h_all, self->rate, p2p_view_of(base->out));
     return P2P_OK;
+}
+
+/* The shifts already feed the compression error back, so ef=auto does not do it again. */
+static p2p_status
+tracking_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *base = instance;
+    p2pi_shifts *self = base->link;
+    p2p_status st;
+
+    if ((st = p2pi_check_feedback(m, p2pi_up_spec(base, m), base->layers != 0)) != P2P_OK ||
+        (st = open_shifts(base, m)) != P2P_OK)
+        return st;
+    return base->ef == P2PI_EF_YES ? p2p_vector(m, "e", P2P_OWN, 0, &self->e) : P2P_OK;
 }
 
 const p2pi_link p2pi_up_tracking = { tracking_start, tracking_send, receive, .finish = tracking_finish };

@@ -16,21 +16,7 @@ typedef struct {
     p2p_vec e, H;
 } corrected;
 
-static p2p_status
-up_start(void *instance, p2p_context *m)
-{
-    corrected *self = instance;
-    double omega;
-    p2p_status st;
-
-    if ((st = p2p_open(m, &self->base.up, P2PI_GATHER(NULL))) != P2P_OK ||
-        (st = p2pi_need_unbiased(m, "shift", &self->shift_spec, &omega)) != P2P_OK ||
-        (st = p2p_vector(m, "e", P2P_OWN, 0, &self->e)) != P2P_OK ||
-        (st = p2p_vector(m, "H", P2P_COMMON, 0, &self->H)) != P2P_OK)
-        return st;
-    p2pi_if_auto(&self->base.lam, 1 / (1 + omega));
-    return p2p_open(m, &self->shift, P2PI_GATHER(self->shift_spec.s, P2PI_REFERENCES(self->base.lam), .name = "h"));
-}
+/* ---- a round */
 
 static p2p_status
 up_send(void *instance, p2p_context *m)
@@ -45,15 +31,6 @@ up_send(void *instance, p2p_context *m)
         return st;
     p2p_vec_sub(self->e, e, p2p_view_of(self->base.out));
     return p2p_send_change(m, self->shift, g);
-}
-
-static p2p_status
-down_start(void *instance, p2p_context *m)
-{
-    corrected *self = instance;
-    p2p_status st = p2pi_down_model.start(self, m);
-
-    return st == P2P_OK ? p2pi_open_plain(m, &self->mean, P2P_BROADCAST, 0) : st;
 }
 
 static p2p_status
@@ -75,6 +52,35 @@ down_receive(void *instance, p2p_context *m)
 
     return st == P2P_OK ? p2p_receive(m, self->mean, self->H) : st;
 }
+
+/* ---- start */
+
+static p2p_status
+up_start(void *instance, p2p_context *m)
+{
+    corrected *self = instance;
+    double omega;
+    p2p_status st;
+
+    if ((st = p2p_open(m, &self->base.up, P2PI_GATHER(NULL))) != P2P_OK ||
+        (st = p2pi_need_unbiased(m, "shift", &self->shift_spec, &omega)) != P2P_OK ||
+        (st = p2p_vector(m, "e", P2P_OWN, 0, &self->e)) != P2P_OK ||
+        (st = p2p_vector(m, "H", P2P_COMMON, 0, &self->H)) != P2P_OK)
+        return st;
+    p2pi_if_auto(&self->base.lam, 1 / (1 + omega));
+    return p2p_open(m, &self->shift, P2PI_GATHER(self->shift_spec.s, P2PI_REFERENCES(self->base.lam), .name = "h"));
+}
+
+static p2p_status
+down_start(void *instance, p2p_context *m)
+{
+    corrected *self = instance;
+    p2p_status st = p2pi_down_model.start(self, m);
+
+    return st == P2P_OK ? p2pi_open_plain(m, &self->mean, P2P_BROADCAST, 0) : st;
+}
+
+/* ---- the tables */
 
 static const p2pi_link uplink = { .start = up_start, .send = up_send, .receive = p2pi_receive_up };
 static const p2pi_link downlink = { .start = down_start, .send = down_send, .receive = down_receive };

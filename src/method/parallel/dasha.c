@@ -31,23 +31,6 @@ typedef struct {
 
 /* ---- source: h' */
 
-static p2p_status
-estimate_start(void *instance, p2p_context *m)
-{
-    dasha *self = instance;
-    p2p_status st;
-
-    self->base.gradients = 2;
-    if (self->base.row.variant == SYNC && p2p_problem_samples(m->problem) == 0)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs a problem with rows: use dasha", m->setting->method);
-    if (self->big > 0 && (self->samples = p2p_alloc(m, (size_t)self->big * sizeof *self->samples)) == NULL)
-        return P2P_ENOMEM;
-    if ((st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->scratch)) != P2P_OK)
-        return st;
-    return self->base.row.variant == GRAD ? P2P_OK : p2p_vector(m, "before", P2P_COMMON, 0, &self->before);
-}
-
 static int
 restarts(const dasha *self, const p2p_context *m)
 {
@@ -94,20 +77,7 @@ estimate_compute(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-static const p2pi_source estimate = { .start = estimate_start, .point = estimate_point, .compute = estimate_compute };
-
 /* ---- uplink */
-
-static p2p_status
-change_start(void *instance, p2p_context *m)
-{
-    p2pi_compose *self = instance;
-    p2p_status st =
-        p2p_open(m, &self->up, P2PI_GATHER(NULL, P2PI_REFERENCES(1), .name = "own", .flags = P2P_BY_RULE));
-
-    return st == P2P_OK ? p2p_open(m, &self->up_dense, P2PI_GATHER("identity", P2PI_REFERENCES(1), .of = self->up))
-                        : st;
-}
 
 static p2p_status
 change_send(void *instance, p2p_context *m)
@@ -127,9 +97,7 @@ change_send(void *instance, p2p_context *m)
     return p2p_send_change(m, self->base.up, change);
 }
 
-static const p2pi_link changes = { .start = change_start, .send = change_send, .updated = p2pi_receive_up };
-
-/* ---- rows */
+/* ---- automatic parameters */
 
 /* The bounds are for a minibatch of one sample that has the smoothness constant of its node. */
 static double
@@ -154,6 +122,42 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
         return p2pi_tracking_step(at, self->a, 40 * k);
     }
 }
+
+/* ---- start */
+
+static p2p_status
+estimate_start(void *instance, p2p_context *m)
+{
+    dasha *self = instance;
+    p2p_status st;
+
+    self->base.gradients = 2;
+    if (self->base.row.variant == SYNC && p2p_problem_samples(m->problem) == 0)
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs a problem with rows: use dasha", m->setting->method);
+    if (self->big > 0 && (self->samples = p2p_alloc(m, (size_t)self->big * sizeof *self->samples)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->scratch)) != P2P_OK)
+        return st;
+    return self->base.row.variant == GRAD ? P2P_OK : p2p_vector(m, "before", P2P_COMMON, 0, &self->before);
+}
+
+static p2p_status
+change_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st =
+        p2p_open(m, &self->up, P2PI_GATHER(NULL, P2PI_REFERENCES(1), .name = "own", .flags = P2P_BY_RULE));
+
+    return st == P2P_OK ? p2p_open(m, &self->up_dense, P2PI_GATHER("identity", P2PI_REFERENCES(1), .of = self->up))
+                        : st;
+}
+
+/* ---- the tables */
+
+static const p2pi_source estimate = { .start = estimate_start, .point = estimate_point, .compute = estimate_compute };
+
+static const p2pi_link changes = { .start = change_start, .send = change_send, .updated = p2pi_receive_up };
 
 #define P(help) P2PI_FRACTION("p", "auto", help, dasha, p)
 #define B P2PI_FRACTION("b", "0.1", "weight of a new batch", dasha, b)

@@ -25,48 +25,7 @@ typedef struct {
     const char *others[WARM_MAX + 1];
 } dgc;
 
-/* The percentage is written as an exact fraction, because the decimal point depends on the locale. */
-static const char *
-spec_of_epoch(const dgc *self, size_t dim, int64_t epoch, char *spec)
-{
-    const int whole = self->k.share == 0 || (self->sampled && epoch < self->warm); /* k is rounded to entries */
-    const double k = whole ? (double)p2p_count_of(self->k, dim) / (double)dim : self->k.share;
-    const double fraction = fmax(k, pow(k, ((double)epoch + 1) / ((double)self->warm + 1)));
-    int exponent;
-    const double mantissa = frexp(100 * fmin(1, fraction), &exponent);
-
-    snprintf(spec, SPEC_MAX, "%s:k=%.0f/%.0f%%", self->sampled ? "dgc" : "topk", ldexp(mantissa, 53),
-             ldexp(1, 53 - exponent));
-    return spec;
-}
-
-/* The step size must suit the sparsity after the warm-up. */
-static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *unused)
-{
-    const dgc *self = instance;
-    const p2p_compressor_constants last = { .delta = (double)p2p_count_of(self->k, at->dim) / (double)at->dim };
-
-    (void)unused;
-    return p2pi_choose_momentum(instance, at, &last);
-}
-
-static p2p_status
-start(void *instance, p2p_context *m)
-{
-    dgc *self = instance;
-    p2p_status st;
-
-    spec_of_epoch(self, m->setting->dim, 0, self->base.up_spec.s);
-    for (int64_t i = 0; i < self->warm; i++)
-        self->others[i] = spec_of_epoch(self, m->setting->dim, i + 1, self->specs[i]);
-    self->base.opening.others = self->others;
-    m->clip /= sqrt((double)m->setting->nodes);
-    if ((st = p2pi_open_up(&self->base, m, NULL, P2P_FORGET)) != P2P_OK ||
-        (st = p2p_vector(m, "u", P2P_OWN, 0, &self->momentum.m)) != P2P_OK)
-        return st;
-    return p2p_vector(m, "e", P2P_OWN, 0, &self->e);
-}
+/* ---- a round */
 
 static p2p_status
 send(void *instance, p2p_context *m)
@@ -101,6 +60,55 @@ receive(void *instance, p2p_context *m)
         p2p_map(P2P_MAP_CLEAR, self->momentum.m, (p2p_operands){ .x = p2p_view_of(q) });
     return p2pi_receive_up(self, m);
 }
+
+/* ---- automatic parameters */
+
+/* The step size must suit the sparsity after the warm-up. */
+static double
+choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *unused)
+{
+    const dgc *self = instance;
+    const p2p_compressor_constants last = { .delta = (double)p2p_count_of(self->k, at->dim) / (double)at->dim };
+
+    (void)unused;
+    return p2pi_choose_momentum(instance, at, &last);
+}
+
+/* ---- start */
+
+/* The percentage is written as an exact fraction, because the decimal point depends on the locale. */
+static const char *
+spec_of_epoch(const dgc *self, size_t dim, int64_t epoch, char *spec)
+{
+    const int whole = self->k.share == 0 || (self->sampled && epoch < self->warm); /* k is rounded to entries */
+    const double k = whole ? (double)p2p_count_of(self->k, dim) / (double)dim : self->k.share;
+    const double fraction = fmax(k, pow(k, ((double)epoch + 1) / ((double)self->warm + 1)));
+    int exponent;
+    const double mantissa = frexp(100 * fmin(1, fraction), &exponent);
+
+    snprintf(spec, SPEC_MAX, "%s:k=%.0f/%.0f%%", self->sampled ? "dgc" : "topk", ldexp(mantissa, 53),
+             ldexp(1, 53 - exponent));
+    return spec;
+}
+
+static p2p_status
+start(void *instance, p2p_context *m)
+{
+    dgc *self = instance;
+    p2p_status st;
+
+    spec_of_epoch(self, m->setting->dim, 0, self->base.up_spec.s);
+    for (int64_t i = 0; i < self->warm; i++)
+        self->others[i] = spec_of_epoch(self, m->setting->dim, i + 1, self->specs[i]);
+    self->base.opening.others = self->others;
+    m->clip /= sqrt((double)m->setting->nodes);
+    if ((st = p2pi_open_up(&self->base, m, NULL, P2P_FORGET)) != P2P_OK ||
+        (st = p2p_vector(m, "u", P2P_OWN, 0, &self->momentum.m)) != P2P_OK)
+        return st;
+    return p2p_vector(m, "e", P2P_OWN, 0, &self->e);
+}
+
+/* ---- the tables */
 
 static const p2pi_link uplink = { start, send, receive, .separable = 1 };
 

@@ -16,16 +16,6 @@
 static const char *const uncompressed[] = { "identity", NULL };
 
 p2p_status
-p2pi_open_down(p2pi_compose *self, p2p_context *m, p2p_collective_config config)
-{
-    config.route = P2P_BROADCAST;
-    config.compressor = p2pi_down_spec(self, m);
-    if (self->layers && !p2pi_down_is_exact(self))
-        config.flags |= P2P_BY_LAYERS;
-    return p2p_open(m, &self->down, &config);
-}
-
-p2p_status
 p2pi_send_down(void *instance, p2p_context *m)
 {
     const p2pi_compose *self = instance;
@@ -42,13 +32,17 @@ p2pi_receive_down(void *instance, p2p_context *m)
     return st == P2P_OK ? p2pi_descend(self, m) : st;
 }
 
-/* ---- model */
-
-static p2p_status
-model_start(void *instance, p2p_context *m)
+p2p_status
+p2pi_open_down(p2pi_compose *self, p2p_context *m, p2p_collective_config config)
 {
-    return m->setting->roots > 1 ? P2P_OK : p2pi_open_down(instance, m, (p2p_collective_config){ 0 });
+    config.route = P2P_BROADCAST;
+    config.compressor = p2pi_down_spec(self, m);
+    if (self->layers && !p2pi_down_is_exact(self))
+        config.flags |= P2P_BY_LAYERS;
+    return p2p_open(m, &self->down, &config);
 }
+
+/* ---- model */
 
 p2p_status
 p2pi_send_model(void *instance, p2p_context *m)
@@ -67,30 +61,15 @@ p2pi_receive_model(void *instance, p2p_context *m)
     return m->root ? P2P_OK : p2p_receive(m, self->down, m->x);
 }
 
+static p2p_status
+model_start(void *instance, p2p_context *m)
+{
+    return m->setting->roots > 1 ? P2P_OK : p2pi_open_down(instance, m, (p2p_collective_config){ 0 });
+}
+
 const p2pi_link p2pi_down_model = { model_start, p2pi_send_model, p2pi_receive_model, .separable = 1 };
 
 /* ---- direction; after an all-reduce, or on a complete graph, every node has it already */
-
-static p2p_status
-direction_start(void *instance, p2p_context *m)
-{
-    p2pi_compose *self = instance;
-    p2p_collective_config config = { .others = self->dense > 0 ? uncompressed : NULL, .flags = P2P_REPLY };
-    int biased;
-    p2p_status st;
-
-    if (self->opening.route == P2P_ALL_REDUCE || (m->setting->roots > 1 && strcmp(self->down_spec.s, "none") == 0))
-        return P2P_OK;
-    /* With stored vectors, the direction is not the mean of the messages. */
-    if (strcmp(self->down_spec.s, "nonzeros") == 0 && self->opening.memory != P2P_STORED) {
-        config.flags = P2P_RELAY;
-        config.of = self->up;
-    }
-    if ((st = p2pi_open_down(self, m, config)) != P2P_OK || p2pi_down_is_exact(self) ||
-        (st = p2pi_is_biased(m, p2pi_down_spec(self, m), &biased)) != P2P_OK)
-        return st;
-    return biased ? p2p_vector(m, "e-down", P2P_COMMON, 0, &self->stored) : P2P_OK;
-}
 
 static p2p_status
 direction_send(void *instance, p2p_context *m)
@@ -119,9 +98,39 @@ direction_receive(void *instance, p2p_context *m)
     return p2pi_descend(self, m);
 }
 
+static p2p_status
+direction_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_collective_config config = { .others = self->dense > 0 ? uncompressed : NULL, .flags = P2P_REPLY };
+    int biased;
+    p2p_status st;
+
+    if (self->opening.route == P2P_ALL_REDUCE || (m->setting->roots > 1 && strcmp(self->down_spec.s, "none") == 0))
+        return P2P_OK;
+    /* With stored vectors, the direction is not the mean of the messages. */
+    if (strcmp(self->down_spec.s, "nonzeros") == 0 && self->opening.memory != P2P_STORED) {
+        config.flags = P2P_RELAY;
+        config.of = self->up;
+    }
+    if ((st = p2pi_open_down(self, m, config)) != P2P_OK || p2pi_down_is_exact(self) ||
+        (st = p2pi_is_biased(m, p2pi_down_spec(self, m), &biased)) != P2P_OK)
+        return st;
+    return biased ? p2p_vector(m, "e-down", P2P_COMMON, 0, &self->stored) : P2P_OK;
+}
+
 const p2pi_link p2pi_down_direction = { direction_start, direction_send, direction_receive, .separable = 1 };
 
 /* ---- estimate and ef21 */
+
+static p2p_status
+ef21_send(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+
+    p2p_use_other(m, self->down, m->round == 0);
+    return p2pi_send_down(self, m);
+}
 
 static p2p_status
 estimate_start(void *instance, p2p_context *m)
@@ -138,19 +147,21 @@ ef21_start(void *instance, p2p_context *m)
                           (p2p_collective_config){ .name = "H", P2PI_REFERENCES(1), .others = uncompressed });
 }
 
-static p2p_status
-ef21_send(void *instance, p2p_context *m)
-{
-    p2pi_compose *self = instance;
-
-    p2p_use_other(m, self->down, m->round == 0);
-    return p2pi_send_down(self, m);
-}
-
 const p2pi_link p2pi_down_estimate = { estimate_start, p2pi_send_down, p2pi_receive_down, .separable = 1 };
 const p2pi_link p2pi_down_ef21 = { ef21_start, ef21_send, p2pi_receive_down, .separable = 1 };
 
 /* ---- mcm; the iterate of a worker is w */
+
+static p2p_status
+mcm_receive(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = p2p_receive(m, self->down, self->w);
+
+    if (st == P2P_OK && !m->root)
+        p2p_vec_copy(m->x, p2p_view_of(self->w));
+    return st;
+}
 
 static p2p_status
 mcm_start(void *instance, p2p_context *m)
@@ -167,32 +178,10 @@ mcm_start(void *instance, p2p_context *m)
     return st == P2P_OK ? p2pi_copy_of_x(m, "w", each ? P2P_OWN : P2P_COMMON, &self->w) : st;
 }
 
-static p2p_status
-mcm_receive(void *instance, p2p_context *m)
-{
-    p2pi_compose *self = instance;
-    p2p_status st = p2p_receive(m, self->down, self->w);
-
-    if (st == P2P_OK && !m->root)
-        p2p_vec_copy(m->x, p2p_view_of(self->w));
-    return st;
-}
-
 const p2pi_link p2pi_down_mcm = { mcm_start, p2pi_send_model, mcm_receive, .separable = 1 };
 const p2pi_link p2pi_down_mcm_each = { mcm_start, p2pi_send_model, mcm_receive, .separable = 1 };
 
 /* ---- replica; y - x is the compression error */
-
-static p2p_status
-replica_start(void *instance, p2p_context *m)
-{
-    p2pi_compose *self = instance;
-    p2p_status st = p2pi_open_down(self, m, (p2p_collective_config){ .flags = P2P_REPLY });
-
-    if (st == P2P_OK)
-        st = p2pi_check_feedback(m, p2pi_down_spec(self, m), self->layers != 0);
-    return st == P2P_OK ? p2pi_copy_of_x(m, "y", P2P_COMMON, &self->stored) : st;
-}
 
 static p2p_status
 replica_send(void *instance, p2p_context *m)
@@ -215,6 +204,17 @@ replica_receive(void *instance, p2p_context *m)
     if (st == P2P_OK)
         p2p_vec_axpy(m->x, 1, p2p_view_of(self->out));
     return st;
+}
+
+static p2p_status
+replica_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = p2pi_open_down(self, m, (p2p_collective_config){ .flags = P2P_REPLY });
+
+    if (st == P2P_OK)
+        st = p2pi_check_feedback(m, p2pi_down_spec(self, m), self->layers != 0);
+    return st == P2P_OK ? p2pi_copy_of_x(m, "y", P2P_COMMON, &self->stored) : st;
 }
 
 const p2pi_link p2pi_down_replica = { replica_start, replica_send, replica_receive, .separable = 1 };

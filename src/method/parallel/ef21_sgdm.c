@@ -16,16 +16,6 @@ typedef struct {
 } ef21_sgdm;
 
 static p2p_status
-average_start(void *instance, p2p_context *m)
-{
-    ef21_sgdm *self = instance;
-
-    self->base.lam = self->base.nu = 1;
-    self->base.dense = 1;
-    return p2p_vector(m, "momentum", P2P_OWN, 0, &self->v);
-}
-
-static p2p_status
 average_compute(void *instance, p2p_context *m)
 {
     const ef21_sgdm *self = instance;
@@ -42,6 +32,16 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {
     (void)at;
     return fmin(((ef21_sgdm *)instance)->eta, p2pi_delta(c) / 4);
+}
+
+static p2p_status
+average_start(void *instance, p2p_context *m)
+{
+    ef21_sgdm *self = instance;
+
+    self->base.lam = self->base.nu = 1;
+    self->base.dense = 1;
+    return p2p_vector(m, "momentum", P2P_OWN, 0, &self->v);
 }
 
 static const p2pi_source average = { .start = average_start, .compute = average_compute, .separable = 1 };

@@ -1,5 +1,10 @@
 /*
- * Rows in which the root estimates the gradient, updates the model and broadcasts it.
+ * Rows in which the root estimates the gradient, updates the model and broadcasts it: x <- x - step G.
+ *
+ *     dqsgd, dcgd    G = mean C(g_i)
+ *     ef-sgd         q_i = C(g_i + e_i);  G = mean q_i;  e_i <- g_i + e_i - q_i
+ *     ef-bv          q_i = C(g_i - h_i);  G = mean (h_i + nu q_i);  h_i <- h_i + lam q_i
+ *     diana, ef21    as ef-bv, with nu = 1; ef21 also has lam = 1
  *
  * Sources: Stich, arXiv:2009.02388 (dqsgd, ef-sgd); Beznosikov et al., arXiv:2002.12410 (dcgd); Mishchenko et al.,
  * arXiv:1901.09269 (diana); Richtarik et al., arXiv:2106.05203 (ef21); Condat et al., arXiv:2205.04180 (ef-bv).

@@ -14,39 +14,10 @@
 
 enum { UP_STREAM = P2P_STREAM_COMPRESS, DOWN_STREAM = P2P_STREAM_COMPRESS + 256 * 64 };
 
-static p2p_status
-open_both_ways(p2p_context *m, p2p_collective **up, p2p_collective **down, p2p_collective_config config)
-{
-    p2p_status st;
-
-    config.route = P2P_GATHER;
-    st = p2p_open(m, up, &config);
-    config.route = P2P_BROADCAST;
-    return st == P2P_OK ? p2p_open(m, down, &config) : st;
-}
-
-static p2p_status
-flat_start(void *instance, p2p_context *m)
-{
-    p2pi_compose *self = instance;
-    p2pi_flat *flat = self->link;
-    const p2p_collective_config number = { .compressor = "identity", .flags = P2P_NUMBER };
-    p2p_collective_config signs = { .compressor = "sign:norm=none", .dim = 2 };
-    p2p_status st;
-
-    while (signs.dim < m->setting->dim)
-        signs.dim *= 2;
-    self->exchanges = p2p_is_auto(flat->width) ? 2 : 1;
-    flat->lam = flat->width;
-    flat->z = (p2p_vec){ p2p_alloc(m, signs.dim * sizeof(double)), signs.dim, P2P_F64 };
-    flat->dither = p2p_alloc(m, signs.dim * sizeof(double));
-    if (flat->z.data == NULL || flat->dither == NULL)
-        return P2P_ENOMEM;
-    if ((st = open_both_ways(m, &flat->lam_up, &flat->lam_down, number)) != P2P_OK ||
-        (st = open_both_ways(m, &self->up, &self->down, signs)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, signs.dim, &flat->bits);
-}
+typedef struct {
+    p2pi_compose base;
+    p2pi_flat flat;
+} fo_sgd;
 
 /* ---- rotation and dither */
 
@@ -163,21 +134,7 @@ receive_down(void *instance, p2p_context *m)
     return p2pi_descend(self, m);
 }
 
-const p2pi_link p2pi_up_flat = { .start = flat_start, .send = send_up, .receive = receive_up };
-const p2pi_link p2pi_down_flat = { .send = send_down, .receive = receive_down };
-
-/* ---- fo-sgd */
-
-typedef struct {
-    p2pi_compose base;
-    p2pi_flat flat;
-} fo_sgd;
-
-static const p2p_option fo_sgd_options[] = {
-    P2PI_LR("auto"),
-    P2PI_POSITIVE("lam", "auto", "width of the dither; auto: the largest entry of all", fo_sgd, flat.width),
-    P2PI_OPTIMISER("sgd"), P2PI_CLIP, P2PI_END
-};
+/* ---- automatic parameters */
 
 /*
  * Each of the D entries of the result has the size lam, so the result is much longer than the gradient g. The largest of
@@ -189,6 +146,53 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
     (void)instance, (void)c;
     return 1 / (2 * log(2 * (double)at->nodes * (double)at->dim));
 }
+
+/* ---- start */
+
+static p2p_status
+open_both_ways(p2p_context *m, p2p_collective **up, p2p_collective **down, p2p_collective_config config)
+{
+    p2p_status st;
+
+    config.route = P2P_GATHER;
+    st = p2p_open(m, up, &config);
+    config.route = P2P_BROADCAST;
+    return st == P2P_OK ? p2p_open(m, down, &config) : st;
+}
+
+static p2p_status
+flat_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2pi_flat *flat = self->link;
+    const p2p_collective_config number = { .compressor = "identity", .flags = P2P_NUMBER };
+    p2p_collective_config signs = { .compressor = "sign:norm=none", .dim = 2 };
+    p2p_status st;
+
+    while (signs.dim < m->setting->dim)
+        signs.dim *= 2;
+    self->exchanges = p2p_is_auto(flat->width) ? 2 : 1;
+    flat->lam = flat->width;
+    flat->z = (p2p_vec){ p2p_alloc(m, signs.dim * sizeof(double)), signs.dim, P2P_F64 };
+    flat->dither = p2p_alloc(m, signs.dim * sizeof(double));
+    if (flat->z.data == NULL || flat->dither == NULL)
+        return P2P_ENOMEM;
+    if ((st = open_both_ways(m, &flat->lam_up, &flat->lam_down, number)) != P2P_OK ||
+        (st = open_both_ways(m, &self->up, &self->down, signs)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, signs.dim, &flat->bits);
+}
+
+/* ---- the tables */
+
+const p2pi_link p2pi_up_flat = { .start = flat_start, .send = send_up, .receive = receive_up };
+const p2pi_link p2pi_down_flat = { .send = send_down, .receive = receive_down };
+
+static const p2p_option fo_sgd_options[] = {
+    P2PI_LR("auto"),
+    P2PI_POSITIVE("lam", "auto", "width of the dither; auto: the largest entry of all", fo_sgd, flat.width),
+    P2PI_OPTIMISER("sgd"), P2PI_CLIP, P2PI_END
+};
 
 static p2p_status
 fo_sgd_start(void *instance, p2p_context *m)

@@ -14,17 +14,6 @@
  */
 #include "method/parallel/sources.h"
 
-static p2p_status
-delta_start(void *instance, p2p_context *m)
-{
-    p2pi_local *self = instance;
-
-    self->base.gradients = (size_t)self->tau;
-    if (self->base.row.up == &p2pi_up_tracking)
-        self->base.link = &self->shifts;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y);
-}
-
 static p2p_view
 local_point(void *instance, p2p_context *m)
 {
@@ -54,6 +43,17 @@ local_step(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+static p2p_status
+delta_start(void *instance, p2p_context *m)
+{
+    p2pi_local *self = instance;
+
+    self->base.gradients = (size_t)self->tau;
+    if (self->base.row.up == &p2pi_up_tracking)
+        self->base.link = &self->shifts;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y);
+}
+
 const p2pi_source p2pi_source_delta = {
     .start = delta_start, .point = local_point, .compute = local_step, .separable = 1, .releases_g = 1
 };
@@ -64,20 +64,6 @@ typedef struct {
     p2pi_local local;
     p2p_collective *up, *down;
 } scaffold;
-
-static p2p_status
-pair_start(void *instance, p2p_context *m)
-{
-    scaffold *self = instance;
-    p2p_status st;
-
-    if ((st = p2p_vector(m, "c", P2P_OWN, 0, &self->local.shifts.h)) != P2P_OK ||
-        (st = p2p_vector(m, "c-all", P2P_COMMON, 0, &self->local.shifts.h_all)) != P2P_OK ||
-        (st = p2pi_up_mean.start(self, m)) != P2P_OK || (st = p2pi_down_direction.start(self, m)) != P2P_OK ||
-        (st = p2pi_open_plain(m, &self->up, P2P_GATHER, 0)) != P2P_OK)
-        return st;
-    return p2pi_open_plain(m, &self->down, P2P_BROADCAST, 0);
-}
 
 static p2p_status
 pair_send_up(void *instance, p2p_context *m)
@@ -115,6 +101,20 @@ pair_receive_down(void *instance, p2p_context *m)
     p2p_status st = p2pi_down_direction.receive(self, m);
 
     return st == P2P_OK && !m->root ? p2p_receive(m, self->down, self->local.shifts.h_all) : st;
+}
+
+static p2p_status
+pair_start(void *instance, p2p_context *m)
+{
+    scaffold *self = instance;
+    p2p_status st;
+
+    if ((st = p2p_vector(m, "c", P2P_OWN, 0, &self->local.shifts.h)) != P2P_OK ||
+        (st = p2p_vector(m, "c-all", P2P_COMMON, 0, &self->local.shifts.h_all)) != P2P_OK ||
+        (st = p2pi_up_mean.start(self, m)) != P2P_OK || (st = p2pi_down_direction.start(self, m)) != P2P_OK ||
+        (st = p2pi_open_plain(m, &self->up, P2P_GATHER, 0)) != P2P_OK)
+        return st;
+    return p2pi_open_plain(m, &self->down, P2P_BROADCAST, 0);
 }
 
 static const p2pi_link pair_up = { .start = pair_start, .send = pair_send_up, .receive = pair_receive_up };

@@ -2,6 +2,8 @@
  * Majority vote: each node sends the signs of its vector, and the root sends the signs of their sum. Random numbers
  * that are equal at all nodes decide ties.
  *
+ *     q_i = sign(v_i) -> root;  q = sign(sum_i q_i) -> all nodes;  x along q
+ *
  * Source: Bernstein et al., arXiv:1802.04434 and arXiv:1810.05291.
  */
 #include "method/parallel/sources.h"
@@ -16,19 +18,6 @@ words_of(const p2p_context *m)
 }
 
 static p2p_status
-votes_start(void *instance, p2p_context *m)
-{
-    p2pi_compose *self = instance;
-    p2p_status st = p2p_open(m, &self->up, &(p2p_collective_config){ .route = P2P_GATHER, .compressor = SIGNS });
-
-    if (st != P2P_OK)
-        return st;
-    if ((self->link = p2p_alloc(m, words_of(m) * sizeof(uint32_t))) == NULL)
-        return P2P_ENOMEM;
-    return p2p_open(m, &self->down, &(p2p_collective_config){ .route = P2P_BROADCAST, .compressor = SIGNS });
-}
-
-static p2p_status
 majority_send(void *instance, p2p_context *m)
 {
     p2pi_compose *self = instance;
@@ -39,6 +28,19 @@ majority_send(void *instance, p2p_context *m)
         p2p_map(P2P_MAP_VOTE, self->out, (p2p_operands){ .bits = self->link });
     }
     return p2pi_send_down(self, m);
+}
+
+static p2p_status
+votes_start(void *instance, p2p_context *m)
+{
+    p2pi_compose *self = instance;
+    p2p_status st = p2p_open(m, &self->up, &(p2p_collective_config){ .route = P2P_GATHER, .compressor = SIGNS });
+
+    if (st != P2P_OK)
+        return st;
+    if ((self->link = p2p_alloc(m, words_of(m) * sizeof(uint32_t))) == NULL)
+        return P2P_ENOMEM;
+    return p2p_open(m, &self->down, &(p2p_collective_config){ .route = P2P_BROADCAST, .compressor = SIGNS });
 }
 
 const p2pi_link p2pi_up_votes = { .start = votes_start, .send = p2pi_send_up, .receive = p2pi_receive_up };

@@ -20,21 +20,7 @@ typedef struct {
     p2p_vec G, before, g_before; /* before is x' */
 } marina;
 
-static p2p_status
-difference_start(void *instance, p2p_context *m)
-{
-    marina *self = instance;
-    p2p_status st;
-
-    self->base.gradients = 2;
-    if ((st = p2pi_check_part(m, self->part)) != P2P_OK ||
-        (st = p2p_open(m, &self->base.up, P2PI_GATHER(NULL))) != P2P_OK ||
-        (st = p2p_open(m, &self->base.up_dense, P2PI_GATHER("identity"))) != P2P_OK ||
-        (st = p2p_vector(m, "G", P2P_COMMON, 0, &self->G)) != P2P_OK ||
-        (st = p2p_vector(m, "before", P2P_COMMON, 0, &self->before)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->g_before);
-}
+/* ---- a round */
 
 static int
 is_dense(const marina *self, const p2p_context *m)
@@ -95,10 +81,7 @@ difference_receive(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-static const p2pi_source source = { .point = difference_point, .compute = difference_compute };
-static const p2pi_link uplink = { .start = difference_start, .send = difference_send, .receive = difference_receive };
-
-/* ---- rows */
+/* ---- automatic parameters */
 
 /*
  * The theorem for linear convergence has a factor 2, which the theorem for nonconvex problems lacks. vr-marina assumes
@@ -125,6 +108,29 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
                               (at->convexity > 0 ? 2 : 1) * (1 - self->p) * variance /
                                   (self->p * p2pi_independent_senders(c, senders)));
 }
+
+/* ---- start */
+
+static p2p_status
+difference_start(void *instance, p2p_context *m)
+{
+    marina *self = instance;
+    p2p_status st;
+
+    self->base.gradients = 2;
+    if ((st = p2pi_check_part(m, self->part)) != P2P_OK ||
+        (st = p2p_open(m, &self->base.up, P2PI_GATHER(NULL))) != P2P_OK ||
+        (st = p2p_open(m, &self->base.up_dense, P2PI_GATHER("identity"))) != P2P_OK ||
+        (st = p2p_vector(m, "G", P2P_COMMON, 0, &self->G)) != P2P_OK ||
+        (st = p2p_vector(m, "before", P2P_COMMON, 0, &self->before)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->g_before);
+}
+
+/* ---- the tables */
+
+static const p2pi_source source = { .point = difference_point, .compute = difference_compute };
+static const p2pi_link uplink = { .start = difference_start, .send = difference_send, .receive = difference_receive };
 
 #define P P2PI_FRACTION("p", "auto", "probability of a round without compression", marina, p)
 

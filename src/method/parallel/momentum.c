@@ -12,14 +12,6 @@
 #include "method/parallel/sources.h"
 
 static p2p_status
-momentum_start(void *instance, p2p_context *m)
-{
-    p2pi_momentum *self = instance;
-
-    return p2p_vector(m, "momentum", P2P_OWN, 0, &self->m);
-}
-
-static p2p_status
 momentum_compute(void *instance, p2p_context *m)
 {
     const p2pi_momentum *self = instance;
@@ -29,18 +21,17 @@ momentum_compute(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+static p2p_status
+momentum_start(void *instance, p2p_context *m)
+{
+    p2pi_momentum *self = instance;
+
+    return p2p_vector(m, "momentum", P2P_OWN, 0, &self->m);
+}
+
 const p2pi_source p2pi_source_momentum = { .start = momentum_start, .compute = momentum_compute, .separable = 1 };
 
 /* ---- global and local momentum */
-
-/* Error feedback delays an entry by about 1 / delta rounds. Without L, the step size is a guess and no bound. */
-double
-p2pi_choose_momentum(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
-{
-    const p2pi_momentum *self = instance;
-
-    return (1 - self->beta) * (at->smoothness > 0 && c->delta > 0 ? c->delta : 1);
-}
 
 static p2p_view
 detached_point(void *instance, p2p_context *m)
@@ -52,14 +43,6 @@ detached_point(void *instance, p2p_context *m)
         return x;
     p2p_vec_combine(self->base.out, 1, x, -self->lambda, p2p_remembered(m, self->base.up));
     return p2p_view_of(self->base.out);
-}
-
-static p2p_status
-global_start(void *instance, p2p_context *m)
-{
-    p2pi_momentum *self = instance;
-
-    return p2pi_copy_of_x(m, "before", P2P_COMMON, &self->before);
 }
 
 static p2p_status
@@ -94,20 +77,29 @@ subtract(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+/* Error feedback delays an entry by about 1 / delta rounds. Without L, the step size is a guess and no bound. */
+double
+p2pi_choose_momentum(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+{
+    const p2pi_momentum *self = instance;
+
+    return (1 - self->beta) * (at->smoothness > 0 && c->delta > 0 ? c->delta : 1);
+}
+
+static p2p_status
+global_start(void *instance, p2p_context *m)
+{
+    p2pi_momentum *self = instance;
+
+    return p2pi_copy_of_x(m, "before", P2P_COMMON, &self->before);
+}
+
 const p2pi_source p2pi_source_global_momentum = { global_start,   NULL,     detached_point,
                                                   global_compute, subtract, .separable = 1 };
 const p2pi_source p2pi_source_local_momentum = { momentum_start, NULL,     detached_point,
                                                  local_compute,  subtract, .separable = 1 };
 
 /* ---- def-a: w is the common model, and x = w - e. The mean of all x has no compression error. */
-
-static p2p_status
-corrected_start(void *instance, p2p_context *m)
-{
-    p2p_status st = momentum_start(instance, m);
-
-    return st == P2P_OK ? p2pi_copy_of_x(m, "before", P2P_COMMON, &((p2pi_compose *)instance)->w) : st;
-}
 
 static p2p_status
 corrected_step(void *instance, p2p_context *m)
@@ -117,6 +109,14 @@ corrected_step(void *instance, p2p_context *m)
     p2p_vec_axpy(self->base.w, -1, p2p_view_of(self->base.out));
     p2p_vec_sub(m->x, p2p_view_of(self->base.w), p2p_remembered(m, self->base.up));
     return P2P_OK;
+}
+
+static p2p_status
+corrected_start(void *instance, p2p_context *m)
+{
+    p2p_status st = momentum_start(instance, m);
+
+    return st == P2P_OK ? p2pi_copy_of_x(m, "before", P2P_COMMON, &((p2pi_compose *)instance)->w) : st;
 }
 
 static const p2pi_source corrected = { corrected_start, NULL,           detached_point,

@@ -33,41 +33,7 @@ typedef struct {
     p2p_vec q, sum; /* y is base.w */
 } neolithic;
 
-static p2p_status
-open_passes(direction *d, p2p_context *m, p2p_collective_config config, int64_t passes)
-{
-    const p2p_compressor_constants *c;
-    p2p_status st = p2p_constants(m, config.compressor, 0, &c, NULL);
-    double omega;
-
-    if (st != P2P_OK)
-        return st;
-    d->biased = !(c->traits & P2P_UNBIASED);
-    omega = d->biased ? 0 : p2pi_omega(c);
-    d->pass_factor = 1 / (1 + omega);
-    d->sum_factor = omega > 0 ? d->pass_factor / (1 - pow(omega / (1 + omega), (double)passes)) : 1;
-    for (config.stream = 1; config.stream <= passes && st == P2P_OK; config.stream++)
-        st = p2p_open(m, &d->pass[config.stream - 1], &config);
-    return st;
-}
-
-static p2p_status
-open_links(void *instance, p2p_context *m)
-{
-    neolithic *self = instance;
-    const p2p_collective_config up = { .route = P2P_GATHER };
-    const p2p_collective_config down = { .route = P2P_BROADCAST, .compressor = p2pi_down_spec(&self->base, m) };
-    p2p_status st;
-
-    if ((st = open_passes(&self->up, m, up, self->passes)) != P2P_OK ||
-        (st = open_passes(&self->down, m, down, self->passes)) != P2P_OK ||
-        (st = p2p_vector(m, "e", P2P_OWN, 0, &self->up.e)) != P2P_OK ||
-        (st = p2p_vector(m, "e-down", P2P_COMMON, 0, &self->down.e)) != P2P_OK ||
-        (st = p2pi_copy_of_x(m, "y", P2P_COMMON, &self->base.w)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->sum);
-}
+/* ---- a round */
 
 /* Send v + e and update e. v is overwritten. */
 static p2p_status
@@ -147,8 +113,7 @@ receive_down(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-static const p2pi_link uplink = { .start = open_links, .send = send_up, .receive = receive_up };
-static const p2pi_link downlink = { .send = send_down, .receive = receive_down };
+/* ---- automatic parameters */
 
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
@@ -160,6 +125,49 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
     p2pi_if_auto(&self->momentum, at->convexity > 0 && at->smoothness > 0 ? (1 - s) / (1 + s) : 0);
     return 0.25;
 }
+
+/* ---- start */
+
+static p2p_status
+open_passes(direction *d, p2p_context *m, p2p_collective_config config, int64_t passes)
+{
+    const p2p_compressor_constants *c;
+    p2p_status st = p2p_constants(m, config.compressor, 0, &c, NULL);
+    double omega;
+
+    if (st != P2P_OK)
+        return st;
+    d->biased = !(c->traits & P2P_UNBIASED);
+    omega = d->biased ? 0 : p2pi_omega(c);
+    d->pass_factor = 1 / (1 + omega);
+    d->sum_factor = omega > 0 ? d->pass_factor / (1 - pow(omega / (1 + omega), (double)passes)) : 1;
+    for (config.stream = 1; config.stream <= passes && st == P2P_OK; config.stream++)
+        st = p2p_open(m, &d->pass[config.stream - 1], &config);
+    return st;
+}
+
+static p2p_status
+open_links(void *instance, p2p_context *m)
+{
+    neolithic *self = instance;
+    const p2p_collective_config up = { .route = P2P_GATHER };
+    const p2p_collective_config down = { .route = P2P_BROADCAST, .compressor = p2pi_down_spec(&self->base, m) };
+    p2p_status st;
+
+    if ((st = open_passes(&self->up, m, up, self->passes)) != P2P_OK ||
+        (st = open_passes(&self->down, m, down, self->passes)) != P2P_OK ||
+        (st = p2p_vector(m, "e", P2P_OWN, 0, &self->up.e)) != P2P_OK ||
+        (st = p2p_vector(m, "e-down", P2P_COMMON, 0, &self->down.e)) != P2P_OK ||
+        (st = p2pi_copy_of_x(m, "y", P2P_COMMON, &self->base.w)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->sum);
+}
+
+/* ---- the tables */
+
+static const p2pi_link uplink = { .start = open_links, .send = send_up, .receive = receive_up };
+static const p2pi_link downlink = { .send = send_down, .receive = receive_down };
 
 static const p2p_option neolithic_options[] = {
     P2PI_STEP, P2PI_INT("passes|R", "4", "1", "6", "number of compressions in each direction", neolithic, passes),

@@ -18,14 +18,7 @@ typedef struct {
     p2p_vec m, v;
 } onebit_adam;
 
-static p2p_status
-start_moments(void *instance, p2p_context *m)
-{
-    onebit_adam *self = instance;
-    const p2p_status st = p2p_vector(m, "m", P2P_COMMON, 0, &self->m);
-
-    return st == P2P_OK ? p2p_vector(m, "v", P2P_COMMON, 0, &self->v) : st;
-}
+/* ---- a round */
 
 static p2p_status
 add_momentum(void *instance, p2p_context *m)
@@ -53,6 +46,19 @@ update(void *instance, p2p_context *m)
     p2p_vec_axpy(m->x, -m->step, out);
     return P2P_OK;
 }
+
+/* ---- start */
+
+static p2p_status
+start_moments(void *instance, p2p_context *m)
+{
+    onebit_adam *self = instance;
+    const p2p_status st = p2p_vector(m, "m", P2P_COMMON, 0, &self->m);
+
+    return st == P2P_OK ? p2p_vector(m, "v", P2P_COMMON, 0, &self->v) : st;
+}
+
+/* ---- the tables */
 
 static const p2pi_source common_momentum = { .start = start_moments, .compute = add_momentum, .step = update };
 

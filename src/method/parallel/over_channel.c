@@ -18,20 +18,7 @@ typedef struct {
     int64_t rank;
 } noisy;
 
-static p2p_status
-start(void *instance, p2p_context *m)
-{
-    noisy *self = instance;
-    p2pi_compose *base = instance;
-
-    if (self->rank > 0)
-        snprintf(base->up_spec.s, P2P_TEXT_MAX, "acpsgd:rank=%d,first=q,memory=own", (int)self->rank);
-    base->opening = (p2p_collective_config){ .route = P2P_ALL_REDUCE,
-                                             .compressor = self->rank > 0 ? base->up_spec.s : "identity",
-                                             .flags = P2P_SUMMED | P2P_BY_LAYERS,
-                                             .power = &self->power };
-    return p2p_open(m, &base->up, &base->opening);
-}
+/* ---- a round */
 
 static p2p_status
 send_signs(void *instance, p2p_context *m)
@@ -49,6 +36,25 @@ receive_signs(void *instance, p2p_context *m)
     p2p_map(P2P_MAP_SIGN, base->out, (p2p_operands){ 0 });
     return st;
 }
+
+/* ---- start */
+
+static p2p_status
+start(void *instance, p2p_context *m)
+{
+    noisy *self = instance;
+    p2pi_compose *base = instance;
+
+    if (self->rank > 0)
+        snprintf(base->up_spec.s, P2P_TEXT_MAX, "acpsgd:rank=%d,first=q,memory=own", (int)self->rank);
+    base->opening = (p2p_collective_config){ .route = P2P_ALL_REDUCE,
+                                             .compressor = self->rank > 0 ? base->up_spec.s : "identity",
+                                             .flags = P2P_SUMMED | P2P_BY_LAYERS,
+                                             .power = &self->power };
+    return p2p_open(m, &base->up, &base->opening);
+}
+
+/* ---- the tables */
 
 static const p2pi_link values = { .start = start, .send = p2pi_send_up, .receive = p2pi_receive_up };
 static const p2pi_link signs = { .start = start, .send = send_signs, .receive = receive_signs };

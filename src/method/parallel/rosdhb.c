@@ -19,20 +19,7 @@ typedef struct {
     size_t *order; /* permutation of the coordinates */
 } rosdhb;
 
-static p2p_status
-masked_start(void *instance, p2p_context *m)
-{
-    rosdhb *self = instance;
-    const size_t k = p2p_count_of(self->k, m->setting->dim);
-    p2p_status st = p2p_vector(m, NULL, P2P_SCRATCH, k, &self->kept);
-
-    if (st != P2P_OK)
-        return st;
-    if ((self->order = p2p_alloc(m, m->setting->dim * sizeof *self->order)) == NULL)
-        return P2P_ENOMEM;
-    return p2p_open(m, &self->base.up,
-                    P2PI_GATHER("identity", .name = "m", .memory = P2P_STORED, .dim = k, .flags = P2P_BY_RULE));
-}
+/* ---- a round */
 
 static p2p_status
 masked_send(void *instance, p2p_context *m)
@@ -65,7 +52,7 @@ masked_receive(void *instance, p2p_context *m)
     return p2pi_receive_up(self, m);
 }
 
-static const p2pi_link masked = { .start = masked_start, .send = masked_send, .receive = masked_receive };
+/* ---- automatic parameters */
 
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
@@ -75,6 +62,27 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
     (void)c;
     return (double)p2p_count_of(self->k, at->dim) / (double)at->dim;
 }
+
+/* ---- start */
+
+static p2p_status
+masked_start(void *instance, p2p_context *m)
+{
+    rosdhb *self = instance;
+    const size_t k = p2p_count_of(self->k, m->setting->dim);
+    p2p_status st = p2p_vector(m, NULL, P2P_SCRATCH, k, &self->kept);
+
+    if (st != P2P_OK)
+        return st;
+    if ((self->order = p2p_alloc(m, m->setting->dim * sizeof *self->order)) == NULL)
+        return P2P_ENOMEM;
+    return p2p_open(m, &self->base.up,
+                    P2PI_GATHER("identity", .name = "m", .memory = P2P_STORED, .dim = k, .flags = P2P_BY_RULE));
+}
+
+/* ---- the tables */
+
+static const p2pi_link masked = { .start = masked_start, .send = masked_send, .receive = masked_receive };
 
 static const p2p_option options[] = {
     P2PI_LR("auto"),

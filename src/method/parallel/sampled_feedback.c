@@ -23,36 +23,6 @@ typedef struct {
     p2p_vec v;
 } sampled;
 
-static p2p_status
-importance_start(void *instance, p2p_context *m)
-{
-    sampled *self = instance;
-    p2p_status st;
-
-    if ((self->base.gradients = m->setting->batch) == 0)
-        return p2p_fail(P2P_EINVAL, "method \"%s\": sampling=importance: expected a batch", m->setting->method);
-    self->samples = p2p_problem_samples(m->problem);
-    if ((self->sums = p2p_alloc(m, self->samples * sizeof *self->sums)) == NULL)
-        return P2P_ENOMEM;
-    if ((st = p2p_problem_sample_smoothness(m->problem, self->sums)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v)) != P2P_OK)
-        return st;
-    for (size_t j = 1; j < self->samples; j++)
-        self->sums[j] += self->sums[j - 1];
-    self->curvature = self->sums[self->samples - 1] / (double)self->samples;
-    return p2p_agree_max(m, &self->curvature);
-}
-
-static p2p_status
-importance_agreed(void *instance, p2p_context *m)
-{
-    sampled *self = instance;
-
-    if (self->automatic && self->curvature > 0 && p2pi_optimiser_heeds_curvature(&self->base.optimiser_options))
-        self->base.common.step *= m->setting->smoothness / self->curvature;
-    return P2P_OK;
-}
-
 /* Returns the first j with u sum L < sums[j]. */
 static size_t
 sample_at(const sampled *self, double u)
@@ -100,6 +70,36 @@ importance_compute(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+static p2p_status
+importance_start(void *instance, p2p_context *m)
+{
+    sampled *self = instance;
+    p2p_status st;
+
+    if ((self->base.gradients = m->setting->batch) == 0)
+        return p2p_fail(P2P_EINVAL, "method \"%s\": sampling=importance: expected a batch", m->setting->method);
+    self->samples = p2p_problem_samples(m->problem);
+    if ((self->sums = p2p_alloc(m, self->samples * sizeof *self->sums)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2p_problem_sample_smoothness(m->problem, self->sums)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v)) != P2P_OK)
+        return st;
+    for (size_t j = 1; j < self->samples; j++)
+        self->sums[j] += self->sums[j - 1];
+    self->curvature = self->sums[self->samples - 1] / (double)self->samples;
+    return p2p_agree_max(m, &self->curvature);
+}
+
+static p2p_status
+importance_agreed(void *instance, p2p_context *m)
+{
+    sampled *self = instance;
+
+    if (self->automatic && self->curvature > 0 && p2pi_optimiser_heeds_curvature(&self->base.optimiser_options))
+        self->base.common.step *= m->setting->smoothness / self->curvature;
+    return P2P_OK;
+}
+
 static const p2pi_source importance = {
     .start = importance_start, .agreed = importance_agreed, .point = importance_point, .compute = importance_compute
 };
@@ -113,22 +113,6 @@ typedef struct {
 } loopless;
 
 enum { FIRST_W, AT_W, AT_X, NEXT_W, PASSES };
-
-static p2p_status
-loopless_start(void *instance, p2p_context *m)
-{
-    loopless *self = instance;
-    const size_t samples = p2p_problem_samples(m->problem);
-    const char *name = self->base.row.down == &p2pi_down_mcm ? "w-own" : "w"; /* mcm has a w, too */
-    p2p_status st;
-
-    self->base.gradients = PASSES;
-    p2pi_if_auto(&self->p, samples > 0 ? 1 / (double)samples : 1);
-    if ((st = p2p_vector(m, name, P2P_OWN, 0, &self->w)) != P2P_OK ||
-        (st = p2p_vector(m, "own", P2P_OWN, 0, &self->g_w)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
-}
 
 static int
 moves_w(const loopless *self, const p2p_context *m)
@@ -163,6 +147,22 @@ loopless_compute(void *instance, p2p_context *m)
     else if (m->pass == NEXT_W)
         p2p_vec_copy(m->g, p2p_view_of(self->v));
     return P2P_OK;
+}
+
+static p2p_status
+loopless_start(void *instance, p2p_context *m)
+{
+    loopless *self = instance;
+    const size_t samples = p2p_problem_samples(m->problem);
+    const char *name = self->base.row.down == &p2pi_down_mcm ? "w-own" : "w"; /* mcm has a w, too */
+    p2p_status st;
+
+    self->base.gradients = PASSES;
+    p2pi_if_auto(&self->p, samples > 0 ? 1 / (double)samples : 1);
+    if ((st = p2p_vector(m, name, P2P_OWN, 0, &self->w)) != P2P_OK ||
+        (st = p2p_vector(m, "own", P2P_OWN, 0, &self->g_w)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
 }
 
 static const p2pi_source svrg = { .start = loopless_start, .point = loopless_point, .compute = loopless_compute };

@@ -40,6 +40,73 @@ typedef struct {
     double before; /* step size of the last round of this node, or 0 */
 } sketched;
 
+/* ---- a round */
+
+static void
+compute_p(sketched *self, const p2p_context *m)
+{
+    if (self->averaging == GRADIENT) {
+        const double ratio = self->before > 0 && m->step > 0 ? self->before / m->step : 1;
+
+        p2p_vec_axpby(self->m, 1 - self->beta, p2p_view_of(m->g), self->beta);
+        p2p_vec_combine(self->p, 1, p2p_view_of(self->m), ratio, p2p_view_of(self->e));
+    } else {
+        p2p_map(P2P_MAP_MOMENTS, self->m,
+                (p2p_operands){ .a = self->beta, .b = self->beta2, .x = p2p_view_of(m->g), .w = self->v });
+        p2p_map(P2P_MAP_MAX, self->top, (p2p_operands){ .a = 1, .x = p2p_view_of(self->v) });
+        p2p_map(P2P_MAP_OVER_ROOT, self->p,
+                (p2p_operands){ .a = m->step, .x = p2p_view_of(self->m), .b = 1, .y = p2p_view_of(self->top) });
+        p2p_vec_axpy(self->p, 1, p2p_view_of(self->e));
+    }
+}
+
+static p2p_status
+send_sketches(void *instance, p2p_context *m)
+{
+    sketched *self = instance;
+    p2p_status st = P2P_OK;
+
+    if (self->cols > 0) {
+        compute_p(self, m);
+        st = p2p_send(m, self->of_p, p2p_view_of(self->p));
+    }
+    return st == P2P_OK && self->of_g != NULL ? p2p_send(m, self->of_g, p2p_view_of(m->g)) : st;
+}
+
+static p2p_status
+send_values(void *instance, p2p_context *m)
+{
+    sketched *self = instance;
+
+    for (size_t i = 0; i < self->values.dim; i++)
+        p2p_vec_set(self->values, i, p2p_vec_get(p2p_view_of(self->p), self->chosen[i]));
+    return self->cols > 0 ? p2p_send(m, self->of_values, p2p_view_of(self->values)) : P2P_OK;
+}
+
+static p2p_status
+update(void *instance, p2p_context *m)
+{
+    sketched *self = instance;
+    const p2p_status st = self->cols > 0 ? p2p_receive(m, self->of_values, self->values) : P2P_OK;
+
+    if (st != P2P_OK)
+        return st;
+    p2p_vec_copy(self->e, p2p_view_of(self->p));
+    for (size_t i = 0; i < self->values.dim; i++) {
+        const size_t j = self->chosen[i];
+        double by = p2p_vec_get(p2p_view_of(self->values), i);
+
+        if (self->averaging == GRADIENT)
+            by *= m->step / sqrt(p2p_vec_get(p2p_view_of(self->top), j));
+        p2p_vec_set(m->x, j, p2p_vec_get(p2p_view_of(m->x), j) - by);
+        p2p_vec_set(self->e, j, 0);
+    }
+    self->before = m->step;
+    return P2P_OK;
+}
+
+/* ---- automatic parameters */
+
 /* Returns 0 if the vector is too short for a sketch. */
 static int64_t
 automatic_columns(const sketched *self, size_t d, size_t k)
@@ -50,6 +117,30 @@ automatic_columns(const sketched *self, size_t d, size_t k)
         return 0;
     return (int64_t)fmin((double)most, fmax(COLUMNS_MIN, 4 * (double)k));
 }
+
+static p2p_status
+choose_entries(void *instance, p2p_context *m)
+{
+    sketched *self = instance;
+    p2p_status st = self->cols > 0 ? p2p_receive(m, self->of_p, self->score) : P2P_OK;
+
+    if (st != P2P_OK || (self->of_g != NULL && (st = p2p_receive(m, self->of_g, m->g)) != P2P_OK))
+        return st;
+    if (self->cols == 0) {
+        compute_p(self, m);
+        p2p_vec_copy(self->score, p2p_view_of(self->p));
+    }
+    if (self->averaging == GRADIENT) {
+        p2p_map(P2P_MAP_SECOND_MOMENT, self->v, (p2p_operands){ .b = self->beta2, .x = p2p_view_of(m->g) });
+        p2p_map(P2P_MAP_MAX, self->top, (p2p_operands){ .a = 1, .x = p2p_view_of(self->v) });
+        p2p_map(P2P_MAP_OVER_ROOT, self->score,
+                (p2p_operands){ .a = 1, .x = p2p_view_of(self->score), .b = 1, .y = p2p_view_of(self->top) });
+    }
+    p2p_largest(self->score, self->values.dim, self->chosen, self->work);
+    return P2P_OK;
+}
+
+/* ---- start */
 
 /* Both sketches have the same hash functions. */
 static p2p_status
@@ -101,90 +192,7 @@ sketched_start(void *instance, p2p_context *m)
     return self->chosen != NULL && self->work != NULL ? open_sums(self, m, k) : P2P_ENOMEM;
 }
 
-static void
-compute_p(sketched *self, const p2p_context *m)
-{
-    if (self->averaging == GRADIENT) {
-        const double ratio = self->before > 0 && m->step > 0 ? self->before / m->step : 1;
-
-        p2p_vec_axpby(self->m, 1 - self->beta, p2p_view_of(m->g), self->beta);
-        p2p_vec_combine(self->p, 1, p2p_view_of(self->m), ratio, p2p_view_of(self->e));
-    } else {
-        p2p_map(P2P_MAP_MOMENTS, self->m,
-                (p2p_operands){ .a = self->beta, .b = self->beta2, .x = p2p_view_of(m->g), .w = self->v });
-        p2p_map(P2P_MAP_MAX, self->top, (p2p_operands){ .a = 1, .x = p2p_view_of(self->v) });
-        p2p_map(P2P_MAP_OVER_ROOT, self->p,
-                (p2p_operands){ .a = m->step, .x = p2p_view_of(self->m), .b = 1, .y = p2p_view_of(self->top) });
-        p2p_vec_axpy(self->p, 1, p2p_view_of(self->e));
-    }
-}
-
-static p2p_status
-send_sketches(void *instance, p2p_context *m)
-{
-    sketched *self = instance;
-    p2p_status st = P2P_OK;
-
-    if (self->cols > 0) {
-        compute_p(self, m);
-        st = p2p_send(m, self->of_p, p2p_view_of(self->p));
-    }
-    return st == P2P_OK && self->of_g != NULL ? p2p_send(m, self->of_g, p2p_view_of(m->g)) : st;
-}
-
-static p2p_status
-choose_entries(void *instance, p2p_context *m)
-{
-    sketched *self = instance;
-    p2p_status st = self->cols > 0 ? p2p_receive(m, self->of_p, self->score) : P2P_OK;
-
-    if (st != P2P_OK || (self->of_g != NULL && (st = p2p_receive(m, self->of_g, m->g)) != P2P_OK))
-        return st;
-    if (self->cols == 0) {
-        compute_p(self, m);
-        p2p_vec_copy(self->score, p2p_view_of(self->p));
-    }
-    if (self->averaging == GRADIENT) {
-        p2p_map(P2P_MAP_SECOND_MOMENT, self->v, (p2p_operands){ .b = self->beta2, .x = p2p_view_of(m->g) });
-        p2p_map(P2P_MAP_MAX, self->top, (p2p_operands){ .a = 1, .x = p2p_view_of(self->v) });
-        p2p_map(P2P_MAP_OVER_ROOT, self->score,
-                (p2p_operands){ .a = 1, .x = p2p_view_of(self->score), .b = 1, .y = p2p_view_of(self->top) });
-    }
-    p2p_largest(self->score, self->values.dim, self->chosen, self->work);
-    return P2P_OK;
-}
-
-static p2p_status
-send_values(void *instance, p2p_context *m)
-{
-    sketched *self = instance;
-
-    for (size_t i = 0; i < self->values.dim; i++)
-        p2p_vec_set(self->values, i, p2p_vec_get(p2p_view_of(self->p), self->chosen[i]));
-    return self->cols > 0 ? p2p_send(m, self->of_values, p2p_view_of(self->values)) : P2P_OK;
-}
-
-static p2p_status
-update(void *instance, p2p_context *m)
-{
-    sketched *self = instance;
-    const p2p_status st = self->cols > 0 ? p2p_receive(m, self->of_values, self->values) : P2P_OK;
-
-    if (st != P2P_OK)
-        return st;
-    p2p_vec_copy(self->e, p2p_view_of(self->p));
-    for (size_t i = 0; i < self->values.dim; i++) {
-        const size_t j = self->chosen[i];
-        double by = p2p_vec_get(p2p_view_of(self->values), i);
-
-        if (self->averaging == GRADIENT)
-            by *= m->step / sqrt(p2p_vec_get(p2p_view_of(self->top), j));
-        p2p_vec_set(m->x, j, p2p_vec_get(p2p_view_of(m->x), j) - by);
-        p2p_vec_set(self->e, j, 0);
-    }
-    self->before = m->step;
-    return P2P_OK;
-}
+/* ---- the tables */
 
 static const p2p_stage stages[] = { { p2pi_at_x, send_sketches, NULL, choose_entries },
                                     { NULL, send_values, NULL, update } };

@@ -25,23 +25,7 @@ typedef struct {
     unsigned char *member; /* 1 for each node of the cohort */
 } sppm;
 
-static p2p_status
-cohort_start(void *instance, p2p_context *m)
-{
-    sppm *self = instance;
-    const size_t nodes = m->setting->nodes;
-    const p2p_status st = p2pi_check_part(m, self->part);
-
-    if (st != P2P_OK)
-        return st;
-    if (self->cohort != NICE && self->part > 0 && nodes % (size_t)self->part != 0)
-        return p2p_fail(
-            P2P_EINVAL,
-            "method \"sppm\": part=%lld: with cohort=block or stratified it must divide the number of nodes, %zu",
-            (long long)self->part, nodes);
-    self->member = p2p_alloc(m, nodes);
-    return self->member != NULL ? p2p_vector(m, "z", P2P_COMMON, 0, &self->z) : P2P_ENOMEM;
-}
+/* ---- a round */
 
 /* Returns 1 if this node is in the cohort that begins in the round. */
 static int
@@ -87,7 +71,7 @@ proximal_step(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-static const p2pi_source cohort = { .start = cohort_start, .point = cohort_point, .step = proximal_step };
+/* ---- automatic parameters */
 
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
@@ -100,6 +84,30 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
     p2pi_if_auto(&self->gamma, 10 / at->smoothness);
     return unbiased / (1 + 1 / (self->gamma * at->smoothness));
 }
+
+/* ---- start */
+
+static p2p_status
+cohort_start(void *instance, p2p_context *m)
+{
+    sppm *self = instance;
+    const size_t nodes = m->setting->nodes;
+    const p2p_status st = p2pi_check_part(m, self->part);
+
+    if (st != P2P_OK)
+        return st;
+    if (self->cohort != NICE && self->part > 0 && nodes % (size_t)self->part != 0)
+        return p2p_fail(
+            P2P_EINVAL,
+            "method \"sppm\": part=%lld: with cohort=block or stratified it must divide the number of nodes, %zu",
+            (long long)self->part, nodes);
+    self->member = p2p_alloc(m, nodes);
+    return self->member != NULL ? p2p_vector(m, "z", P2P_COMMON, 0, &self->z) : P2P_ENOMEM;
+}
+
+/* ---- the tables */
+
+static const p2pi_source cohort = { .start = cohort_start, .point = cohort_point, .step = proximal_step };
 
 static const p2p_option sppm_options[] = {
     P2PI_STEP,

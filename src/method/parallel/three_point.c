@@ -36,126 +36,6 @@ typedef struct {
     p2p_vec y, change, q; /* q is the decoded change */
 } three_point;
 
-/* ---- start */
-
-static p2p_status
-open_piece(three_point *self, p2p_context *m, p2p_collective **out, const char *spec, unsigned flags, unsigned stream)
-{
-    p2p_status st = p2p_open(
-        m, out,
-        P2PI_GATHER(spec, P2PI_REFERENCES(1), .name = "h", .of = self->base.up, .flags = flags, .stream = stream));
-
-    if (self->base.up == NULL)
-        self->base.up = *out;
-    return st;
-}
-
-/* *bits: size of a message of the previous level, and then of this one. */
-static p2p_status
-open_level(three_point *self, p2p_context *m, const char *spec, double *bits)
-{
-    const p2p_compressor_constants *c;
-    p2p_status st = p2p_constants(m, spec, 0, &c, NULL);
-
-    if (st != P2P_OK)
-        return st;
-    if (self->levels == LEVELS_MAX)
-        return p2p_fail(P2P_EINVAL, "method \"%s\": levels: expected at most %d", m->setting->method, LEVELS_MAX - 1);
-    if (c->bits_nominal < *bits)
-        return p2p_fail(P2P_EINVAL,
-                        "method \"%s\": level %zu costs less than the one before: expected levels from coarse to "
-                        "fine, the compressor \"%s\" last",
-                        m->setting->method, self->levels + 1, m->setting->compressor);
-    *bits = c->bits_nominal;
-    return open_piece(self, m, &self->level[self->levels++], spec, P2P_OPTIONAL, 1);
-}
-
-/* End the text at its first ';' outside of parentheses. Returns the rest. */
-static char *
-split_level(char *text)
-{
-    for (int depth = 0; *text != '\0' && (*text != ';' || depth > 0); text++)
-        depth += (*text == '(') - (*text == ')');
-    if (*text == ';')
-        *text++ = '\0';
-    return text;
-}
-
-/* The automatic levels are top-k with 1/32, 1/16, ..., 1/2 of the bits of the swarm's compressor. */
-static p2p_status
-choose_levels(p2p_context *m, p2p_text *specs)
-{
-    const p2p_compressor_constants *finest, *entry;
-    size_t len = 0;
-    p2p_status st;
-
-    if ((st = p2p_constants(m, NULL, 0, &finest, NULL)) != P2P_OK ||
-        (st = p2p_constants(m, "topk:k=1", 0, &entry, NULL)) != P2P_OK)
-        return st;
-    specs->s[0] = '\0';
-    for (int halvings = LEVELS_MAX - 1; halvings > 0; halvings--) {
-        const double k = ldexp(finest->bits_nominal / entry->bits_nominal, -halvings);
-
-        if (k >= 1 && k < (double)m->setting->dim)
-            len += (size_t)snprintf(specs->s + len, sizeof specs->s - len, "%stopk:k=%zu", len ? ";" : "", (size_t)k);
-    }
-    return P2P_OK;
-}
-
-/* The compressor of the swarm is the last level. */
-static p2p_status
-open_levels(three_point *self, p2p_context *m)
-{
-    p2p_status st = strcmp(self->level_specs.s, "auto") == 0 ? choose_levels(m, &self->level_specs) : P2P_OK;
-    p2p_text specs = self->level_specs;
-    double bits = 0;
-
-    for (char *spec = specs.s, *next; *spec != '\0' && st == P2P_OK; spec = next) {
-        next = split_level(spec);
-        if (*spec == '\0')
-            return p2p_fail(P2P_EPARSE, "method \"%s\": levels: expected a compressor before each ;",
-                            m->setting->method);
-        st = open_level(self, m, spec, &bits);
-    }
-    return st == P2P_OK ? open_level(self, m, NULL, &bits) : st;
-}
-
-/* Papers count a bit for the choice of the message in lag, clag and 3pcv5. */
-static p2p_status
-open_map(three_point *self, p2p_context *m)
-{
-    const int map = self->base.row.variant;
-    const unsigned silent = map == LAG || map == CLAG || map == V5 ? P2P_SILENT : 0;
-    p2p_status st;
-
-    if (map == ADAPTIVE)
-        return open_levels(self, m);
-    if (map != LAG && (st = open_piece(self, m, &self->last, NULL, silent, map == V3 ? 2 : 1)) != P2P_OK)
-        return st;
-    if (map == EF21 || map == CLAG)
-        return P2P_OK;
-    if (map == V2 && (st = p2pi_need_unbiased(m, "q", &self->q_spec, NULL)) != P2P_OK)
-        return st;
-    if (map == V2 || map == V4)
-        return open_piece(self, m, &self->first, self->q_spec.s, 0, 2);
-    return open_piece(self, m, &self->whole, "identity", P2P_REPLACES | (map == V3 ? P2P_OPTIONAL : silent), 0);
-}
-
-static p2p_status
-map_start(void *instance, p2p_context *m)
-{
-    three_point *self = instance;
-    p2p_status st;
-
-    p2pi_unwrap(&self->level_specs);
-    if ((st = open_map(self, m)) != P2P_OK ||
-        (st = open_piece(self, m, &self->base.up_dense, "identity", P2P_REPLACES, 0)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->change)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q)) != P2P_OK)
-        return st;
-    return p2p_vector(m, "y", P2P_OWN, 0, &self->y);
-}
-
 /* ---- messages */
 
 /* ||a - b||^2 <= zeta ||x - y||^2 */
@@ -256,9 +136,28 @@ map_send(void *instance, p2p_context *m)
     return st;
 }
 
-static const p2pi_link uplink = { .start = map_start, .send = map_send, .updated = p2pi_receive_up };
+/* ---- automatic parameters */
 
-/* ---- rows */
+/* The automatic levels are top-k with 1/32, 1/16, ..., 1/2 of the bits of the swarm's compressor. */
+static p2p_status
+choose_levels(p2p_context *m, p2p_text *specs)
+{
+    const p2p_compressor_constants *finest, *entry;
+    size_t len = 0;
+    p2p_status st;
+
+    if ((st = p2p_constants(m, NULL, 0, &finest, NULL)) != P2P_OK ||
+        (st = p2p_constants(m, "topk:k=1", 0, &entry, NULL)) != P2P_OK)
+        return st;
+    specs->s[0] = '\0';
+    for (int halvings = LEVELS_MAX - 1; halvings > 0; halvings--) {
+        const double k = ldexp(finest->bits_nominal / entry->bits_nominal, -halvings);
+
+        if (k >= 1 && k < (double)m->setting->dim)
+            len += (size_t)snprintf(specs->s + len, sizeof specs->s - len, "%stopk:k=%zu", len ? ";" : "", (size_t)k);
+    }
+    return P2P_OK;
+}
 
 /* A map with E||h' - x||^2 <= (1 - A) ||h - y||^2 + B ||x - y||^2 allows this step size. */
 static double
@@ -301,6 +200,109 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
         return step_of(theta, fmax(lost / theta, self->zeta), at);
     }
 }
+
+/* ---- start */
+
+static p2p_status
+open_piece(three_point *self, p2p_context *m, p2p_collective **out, const char *spec, unsigned flags, unsigned stream)
+{
+    p2p_status st = p2p_open(
+        m, out,
+        P2PI_GATHER(spec, P2PI_REFERENCES(1), .name = "h", .of = self->base.up, .flags = flags, .stream = stream));
+
+    if (self->base.up == NULL)
+        self->base.up = *out;
+    return st;
+}
+
+/* *bits: size of a message of the previous level, and then of this one. */
+static p2p_status
+open_level(three_point *self, p2p_context *m, const char *spec, double *bits)
+{
+    const p2p_compressor_constants *c;
+    p2p_status st = p2p_constants(m, spec, 0, &c, NULL);
+
+    if (st != P2P_OK)
+        return st;
+    if (self->levels == LEVELS_MAX)
+        return p2p_fail(P2P_EINVAL, "method \"%s\": levels: expected at most %d", m->setting->method, LEVELS_MAX - 1);
+    if (c->bits_nominal < *bits)
+        return p2p_fail(P2P_EINVAL,
+                        "method \"%s\": level %zu costs less than the one before: expected levels from coarse to "
+                        "fine, the compressor \"%s\" last",
+                        m->setting->method, self->levels + 1, m->setting->compressor);
+    *bits = c->bits_nominal;
+    return open_piece(self, m, &self->level[self->levels++], spec, P2P_OPTIONAL, 1);
+}
+
+/* End the text at its first ';' outside of parentheses. Returns the rest. */
+static char *
+split_level(char *text)
+{
+    for (int depth = 0; *text != '\0' && (*text != ';' || depth > 0); text++)
+        depth += (*text == '(') - (*text == ')');
+    if (*text == ';')
+        *text++ = '\0';
+    return text;
+}
+
+/* The compressor of the swarm is the last level. */
+static p2p_status
+open_levels(three_point *self, p2p_context *m)
+{
+    p2p_status st = strcmp(self->level_specs.s, "auto") == 0 ? choose_levels(m, &self->level_specs) : P2P_OK;
+    p2p_text specs = self->level_specs;
+    double bits = 0;
+
+    for (char *spec = specs.s, *next; *spec != '\0' && st == P2P_OK; spec = next) {
+        next = split_level(spec);
+        if (*spec == '\0')
+            return p2p_fail(P2P_EPARSE, "method \"%s\": levels: expected a compressor before each ;",
+                            m->setting->method);
+        st = open_level(self, m, spec, &bits);
+    }
+    return st == P2P_OK ? open_level(self, m, NULL, &bits) : st;
+}
+
+/* Papers count a bit for the choice of the message in lag, clag and 3pcv5. */
+static p2p_status
+open_map(three_point *self, p2p_context *m)
+{
+    const int map = self->base.row.variant;
+    const unsigned silent = map == LAG || map == CLAG || map == V5 ? P2P_SILENT : 0;
+    p2p_status st;
+
+    if (map == ADAPTIVE)
+        return open_levels(self, m);
+    if (map != LAG && (st = open_piece(self, m, &self->last, NULL, silent, map == V3 ? 2 : 1)) != P2P_OK)
+        return st;
+    if (map == EF21 || map == CLAG)
+        return P2P_OK;
+    if (map == V2 && (st = p2pi_need_unbiased(m, "q", &self->q_spec, NULL)) != P2P_OK)
+        return st;
+    if (map == V2 || map == V4)
+        return open_piece(self, m, &self->first, self->q_spec.s, 0, 2);
+    return open_piece(self, m, &self->whole, "identity", P2P_REPLACES | (map == V3 ? P2P_OPTIONAL : silent), 0);
+}
+
+static p2p_status
+map_start(void *instance, p2p_context *m)
+{
+    three_point *self = instance;
+    p2p_status st;
+
+    p2pi_unwrap(&self->level_specs);
+    if ((st = open_map(self, m)) != P2P_OK ||
+        (st = open_piece(self, m, &self->base.up_dense, "identity", P2P_REPLACES, 0)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->change)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q)) != P2P_OK)
+        return st;
+    return p2p_vector(m, "y", P2P_OWN, 0, &self->y);
+}
+
+/* ---- the tables */
+
+static const p2pi_link uplink = { .start = map_start, .send = map_send, .updated = p2pi_receive_up };
 
 #define ZETA                                                                                                         \
     P2PI_REAL("zeta", "1", "0", NULL, "threshold of the trigger; a larger value skips more messages", three_point,   \

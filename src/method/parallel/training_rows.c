@@ -1,6 +1,8 @@
 /*
  * Rows that average the gradients. Every node then applies the optimiser.
  *
+ *     q_i = C(g_i + e_i);  e_i <- g_i + e_i - q_i with error feedback, else 0;  x along mean q_i
+ *
  * Sources: see optimiser.h (sgd to lans); Li, Karimi, Li, arXiv:2205.05632 (comp-ams); Zhong et al., arXiv:2105.07829
  * (clan); Seide et al., Interspeech 2014 (onebit-sgd); Horvath et al., arXiv:1905.10988 (natural-sgd); Wen et al.,
  * arXiv:1705.07878 (terngrad); Chen et al., arXiv:1712.02679 (adacomp); Lim et al., arXiv:1802.07389 (3lc);

@@ -25,6 +25,8 @@ typedef struct {
     size_t *samples; /* minibatch of the round; each sample has a pass */
 } variance;
 
+/* ---- a round */
+
 /* The count is 0 if the minibatch has all samples in their order. */
 static p2p_status
 draw_batch(variance *self, const p2p_context *m, size_t *count)
@@ -33,28 +35,6 @@ draw_batch(variance *self, const p2p_context *m, size_t *count)
     const p2p_batch batch = { at->batch, at->shuffle };
 
     return p2p_problem_batch(m->problem, &batch, at->seed, (uint32_t)at->rank, m->round, self->samples, count);
-}
-
-static p2p_status
-certain_start(void *instance, p2p_context *m)
-{
-    variance *self = instance;
-    const size_t all = p2p_problem_samples(m->problem);
-    size_t count;
-    p2p_status st;
-
-    if (all == 0)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs a problem with samples: \"%s\" has none",
-                        m->setting->method, p2p_problem_spec(m->problem));
-    if ((self->samples = p2p_alloc(m, all * sizeof *self->samples)) == NULL)
-        return P2P_ENOMEM;
-    for (size_t z = 0; z < all; z++)
-        self->samples[z] = z;
-    if ((st = draw_batch(self, m, &count)) != P2P_OK || (st = p2p_vector(m, "e", P2P_OWN, 0, &self->e)) != P2P_OK)
-        return st;
-    self->base.gradients = count > 0 ? count : all;
-    strcpy(self->base.up_spec.s, self->values == POW2 ? P2PI_NONZEROS "+cnat" : P2PI_NONZEROS); /* no further loss */
-    return p2p_vector(m, "s", P2P_OWN, 0, &self->s);
 }
 
 static p2p_view
@@ -134,6 +114,32 @@ add_sample(void *instance, p2p_context *m)
         decide(self, &layer[l], m->g);
     return P2P_OK;
 }
+
+/* ---- start */
+
+static p2p_status
+certain_start(void *instance, p2p_context *m)
+{
+    variance *self = instance;
+    const size_t all = p2p_problem_samples(m->problem);
+    size_t count;
+    p2p_status st;
+
+    if (all == 0)
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs a problem with samples: \"%s\" has none",
+                        m->setting->method, p2p_problem_spec(m->problem));
+    if ((self->samples = p2p_alloc(m, all * sizeof *self->samples)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t z = 0; z < all; z++)
+        self->samples[z] = z;
+    if ((st = draw_batch(self, m, &count)) != P2P_OK || (st = p2p_vector(m, "e", P2P_OWN, 0, &self->e)) != P2P_OK)
+        return st;
+    self->base.gradients = count > 0 ? count : all;
+    strcpy(self->base.up_spec.s, self->values == POW2 ? P2PI_NONZEROS "+cnat" : P2PI_NONZEROS); /* no further loss */
+    return p2p_vector(m, "s", P2P_OWN, 0, &self->s);
+}
+
+/* ---- the tables */
 
 static const p2pi_source certain = { .start = certain_start, .point = one_sample, .compute = add_sample };
 
