@@ -88,12 +88,12 @@ END_TEST
 static const struct {
     const char *method, *compressor;
     double distance;
-} plans[] = {
+} settings[] = {
     { "method=cold", "compressor=qinf:bits=2", 1e-5 },    { "method=lead", "compressor=qinf:bits=2", 1e-5 },
     { "method=dgd:order=atc", "compressor=identity", 1 }, { "method=choco", "compressor=topk:k=50%", 1 },
     { "method=beer", "compressor=qinf:bits=2", 1e-5 },
 };
-enum { PLANS = sizeof plans / sizeof *plans };
+enum { SETTINGS = sizeof settings / sizeof *settings };
 
 static relay_order
 draw(p2p_random *random)
@@ -114,9 +114,9 @@ draw(p2p_random *random)
 /* Links fail one after the other, and in the middle a node is killed and started again. */
 START_TEST(a_swarm_survives_its_schedule)
 {
-    const uint64_t seed = (uint64_t)_i / PLANS;
+    const uint64_t seed = (uint64_t)_i / SETTINGS;
     p2p_random random = p2p_random_open(seed, 0, 0, P2P_STREAM_CHANNEL);
-    const char *method = plans[_i % PLANS].method, *compressor = plans[_i % PLANS].compressor;
+    const char *method = settings[_i % SETTINGS].method, *compressor = settings[_i % SETTINGS].compressor;
     uint32_t victim;
 
     p2p_random_words(&random, 1, &victim);
@@ -130,7 +130,7 @@ START_TEST(a_swarm_survives_its_schedule)
         }
         crowd_until_round(&c, 0, c.round[0] + GAP);
     }
-    end_whole(plans[_i % PLANS].distance);
+    end_whole(settings[_i % SETTINGS].distance);
 }
 END_TEST
 
@@ -144,7 +144,7 @@ main(void)
     tcase_set_timeout(tc, 300);
     tcase_add_test(tc, edges_recover);
     tcase_add_test(tc, a_partition_heals);
-    tcase_add_loop_test(tc, a_swarm_survives_its_schedule, 0, seeds ? PLANS * atoi(seeds) : 0);
+    tcase_add_loop_test(tc, a_swarm_survives_its_schedule, 0, seeds ? SETTINGS * atoi(seeds) : 0);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }

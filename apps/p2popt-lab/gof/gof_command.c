@@ -1,4 +1,4 @@
-/* p2popt-lab gof: whether what all nodes' data have in a column follows a given distribution, by few bits a sample. */
+/* p2popt-lab gof: tests whether a column of the data follows a distribution, with a few bits per sample. */
 #include "common/json_output.h"
 #include "gof/gof_poll.h"
 #include "gof/gof_test.h"
@@ -80,7 +80,7 @@ print_json(const fit *f, const gof_verdict *v)
 
 /* ---- the whole */
 
-/* The description, with what the command line says instead. */
+/* Read the description. The options replace its keys. */
 static p2p_status
 make_swarm(fit *f)
 {

@@ -1,5 +1,5 @@
 /*
- * A test of fit: what each user is asked, and what the answers say. The users are shared out among rounds, each with a
+ * A test of fit: the question for each user, and the verdict on the answers. The users are divided among rounds, each with a
  * map of its own to fewer symbols; the least of their p-values, times their number, counts.
  */
 #ifndef GOF_TEST_H

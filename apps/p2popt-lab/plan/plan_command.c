@@ -68,7 +68,7 @@ typedef struct {
     link_speed speed[BANDWIDTHS_MOST];
     size_t speeds;
     double target, fuse; /* fuse: bytes of a bucket; 0: none */
-    int type;            /* p2p_dtype; -1: not said */
+    int type;            /* p2p_dtype; -1: not given */
     int second_thread, json;
     plan_profile profile;
     plan_device device;
@@ -187,7 +187,7 @@ take(planning *p, int opt)
     }
 }
 
-/* What was given; else what the run had that the model was taken from; else the usual. */
+/* An option that is not given has the value of the recorded run, or else its default. */
 static p2p_status
 settle(planning *p)
 {

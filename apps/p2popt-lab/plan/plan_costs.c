@@ -75,7 +75,7 @@ fit(step_cost *out, const sample *s, size_t count, size_t column)
     return yy > 0 ? 1 - left / yy : 1;
 }
 
-/* The size whose time is farthest from the line; 0 if even that is by less than a round on a network can tell. */
+/* Returns the size whose time is farthest from the line, or 0 if the deviation is negligible for a round. */
 static size_t
 farthest(const step_cost *line, const sample *s, size_t count)
 {

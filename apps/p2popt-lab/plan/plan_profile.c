@@ -37,7 +37,7 @@ add_layer(plan_profile *p, const char *name, double entries, double gap)
     return P2P_OK;
 }
 
-/* "# forward 0.06"; comments that begin with another word say nothing. */
+/* "# forward 0.06"; comments that begin with another word are ignored. */
 static int
 read_comment(plan_profile *p, const char *line)
 {

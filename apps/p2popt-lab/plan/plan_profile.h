@@ -17,7 +17,7 @@ typedef struct {
 } plan_profile;
 
 /**
- * Lines "NAME ENTRIES SECONDS", one a layer in the order in which gradients become ready, and behind a # words with a
+ * Lines "NAME ENTRIES SECONDS", one a layer in the order in which gradients become ready, and after a # words with a
  * number each: "forward 0.06", and likewise the other members above. Other comments and empty lines are passed over.
  *
  * @return P2P_OK; P2P_EIO; P2P_EPARSE with file:line; P2P_ENOMEM.

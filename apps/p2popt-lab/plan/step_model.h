@@ -49,7 +49,7 @@ typedef struct {
 typedef struct {
     size_t first, count;
     const step_compressor *compressor;
-    int second_thread; /* encoded and decoded beside the computing */
+    int second_thread; /* encoded and decoded during the computation */
     /* Where the group is in the simulation. */
     double entries, due;
     int stage;

@@ -39,7 +39,7 @@ output_folder(const char *folder)
         return p2p_fail(P2P_EIO, "%s: %s", folder, strerror(errno));
     if (stat(folder, &about) != 0 || !S_ISDIR(about.st_mode))
         return p2p_fail(P2P_EIO, "%s: not a folder", folder);
-    /* Said now, and not when a long run has its first file to write. */
+    /* Report the error now, and not when a long run writes its first file. */
     if (faccessat(AT_FDCWD, folder, W_OK | X_OK, AT_EACCESS) != 0)
         return p2p_fail(P2P_EIO, "%s: no files can be made there: %s", folder, strerror(errno));
     return P2P_OK;
@@ -86,7 +86,7 @@ output_commit(output_file *self)
 {
     const char *why = NULL;
 
-    if (ferror(self->stream)) /* an earlier write: what errno says now is of something else */
+    if (ferror(self->stream)) /* an earlier write failed, and errno may have changed since then */
         why = "the file is incomplete: is the disk full?";
     else if (fflush(self->stream) != 0 || fsync(fileno(self->stream)) != 0)
         why = strerror(errno);

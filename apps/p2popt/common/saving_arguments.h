@@ -21,7 +21,7 @@ typedef struct {
     int resume; /* as in p2p_node_config */
 } saving_arguments;
 
-/** Where nothing is asked for. */
+/** The values without these options. */
 #define SAVING_DEFAULT                                                                                               \
     {                                                                                                                \
         NULL, 1000, 0                                                                                                \
@@ -30,7 +30,7 @@ typedef struct {
 /** Returns 1 if the option is one of these, and then takes its argument. */
 int saving_take(const command *self, saving_arguments *arguments, int opt, const char *argument);
 
-/** Behind all options: the others need --checkpoint. A usage error and exit. */
+/** Call this after the last option. Without --checkpoint, the other options are a usage error, which exits. */
 void saving_check(const command *self, const saving_arguments *arguments);
 
 /** Copy the arguments to the config of a node. */

@@ -7,11 +7,11 @@
 typedef struct {
     const char *usual;       /* the transport unless one is given */
     const char *transport;   /* of all nodes here: sim or inproc; NULL: none was given */
-    long long rank;          /* which node this is, of a description that says where the others are; -1: all */
+    long long rank;          /* of this node in a description with endpoints; -1: all nodes */
     const char *certificate; /* its key pair; NULL: security is none */
 } swarm_part;
 
-/** The topology of a swarm, of so many nodes; 0: the topology says how many. */
+/** Build the topology of a swarm. If nodes is 0, the topology gives the number. */
 p2p_status swarm_part_topology(const p2p_swarm *swarm, size_t nodes, p2p_topology **out);
 
 /** Print the guesses and changes of the reader of a topology file on standard error. */
@@ -26,7 +26,7 @@ p2p_status swarm_part_count(const p2p_swarm *swarm, size_t *nodes);
  */
 p2p_status swarm_part_fill(p2p_swarm *swarm, size_t nodes);
 
-/** Options that need another one, or would change nothing, are mistakes; in messages they have their usual names. */
+/** Refuse an option that needs another option, or that would have no effect. */
 p2p_status swarm_part_check(const swarm_part *self, const char *description);
 
 /**

@@ -27,7 +27,7 @@ static const command_option options[] = {
     { NULL, 0, NULL, NULL }
 };
 
-/* What a run's closing object is asked for. */
+/* The members of the JSON result of a run that the table shows. */
 static const char *const results[] = { "end",           "rounds",  "value", "gap", "accuracy", "consensus_distance",
                                        "bits_per_node", "seconds", NULL };
 
@@ -300,7 +300,7 @@ append_ratio(char *row, const json_t *object)
     json_decref(ratio);
 }
 
-/* The first line of what a run said on standard error. */
+/* The first line of the standard error of a run. */
 static void
 append_note(char *row, FILE *err)
 {

@@ -11,7 +11,7 @@ typedef struct {
     p2p_vec x;
 } search;
 
-/* The option that says how much is sent, or NULL. */
+/* The option that sets the size of a message, or NULL. */
 static const p2p_option *
 size_option(const char *name)
 {

@@ -6,7 +6,7 @@
 
 enum { RATIO_TEXT = 256 };
 
-/** Whether a compressor has an option that says how much is sent. */
+/** Whether a compressor has an option that sets the size of a message. */
 int ratio_can_change(const char *name);
 
 /**

@@ -28,7 +28,7 @@ typedef struct {
 } tune_trial;
 
 typedef struct {
-    double cost; /* seconds or bits, as the request says */
+    double cost; /* seconds or bits, as request->by_bits selects */
     double cpu_seconds;
     uint32_t rounds; /* 0: the limit of the request */
     const volatile int *stop;

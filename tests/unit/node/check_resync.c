@@ -39,7 +39,7 @@ static const double TRAVEL = 0.001, TIMEOUT = 0.2; /* seconds from one message t
 
 static const struct {
     const char *method, *compressor;
-} plans[] = { { "cold", "qinf:bits=2" }, { "choco", "topk:k=1" } };
+} settings[] = { { "cold", "qinf:bits=2" }, { "choco", "topk:k=1" } };
 
 static p2p_swarm *swarm;
 static post_office office;
@@ -242,7 +242,7 @@ expect_repair(const fault *faults, size_t count)
 
 START_TEST(every_single_fault_is_repaired)
 {
-    describe(plans[_i].method, plans[_i].compressor);
+    describe(settings[_i].method, settings[_i].compressor);
     for (unsigned at = 0; at < PERIOD; at++)
         for (fate f = 0; f < FATES; f++)
             expect_repair(&(fault){ at, f }, 1);
@@ -255,7 +255,7 @@ START_TEST(every_pair_of_faults_is_repaired)
     const char *depth = getenv("RESYNC_DEPTH");
     const unsigned reach = depth ? (unsigned)atoi(depth) : 2;
 
-    describe(plans[0].method, plans[0].compressor);
+    describe(settings[0].method, settings[0].compressor);
     for (unsigned at = 0; at < PERIOD; at++)
         for (unsigned later = 1; later <= reach; later++)
             for (unsigned f = 0; f < FATES * FATES; f++)
@@ -267,7 +267,7 @@ END_TEST
 /* A clock that has run for long before the swarm, or a wait for others, is no silence of a neighbour. */
 START_TEST(the_first_rounds_have_short_deadlines)
 {
-    describe(plans[0].method, plans[0].compressor);
+    describe(settings[0].method, settings[0].compressor);
     ck_ok(office_open(&office, swarm));
     office.now = 1000;
     ck_ok(office_start(&office, 0));
@@ -302,7 +302,7 @@ start_elsewhere(void)
 START_TEST(a_node_outlives_other_starts_of_itself)
 {
 
-    describe(plans[0].method, plans[0].compressor);
+    describe(settings[0].method, settings[0].compressor);
     ck_ok(office_open(&office, swarm));
     for (uint32_t i = 0; i < OFFICE_NODES; i++)
         ck_ok(office_start(&office, i));
