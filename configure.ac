@@ -37,7 +37,6 @@ PKG_CHECK_MODULES([CHECK], [check >= 0.15], [],
   [AC_MSG_NOTICE([no Check: install it and run configure again before make check])])
 AC_CHECK_HEADER([Random123/philox.h], [],
   [AC_MSG_ERROR([Random123/philox.h not found: install librandom123-dev])])
-AC_SEARCH_LIBS([dlsym], [dl], [], [AC_MSG_ERROR([no library has dlsym])])
 AC_SEARCH_LIBS([sqrt], [m], [], [AC_MSG_ERROR([no math library])])
 AS_CASE([$CC], [*clang*], [AC_CHECK_PROGS([CXX], [clang++])], [AC_CHECK_PROGS([CXX], [g++ c++])])
 AM_CONDITIONAL([HAVE_CXX], [test -n "$CXX"])

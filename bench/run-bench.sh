@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [PART...], in the build folder.
 # Parts: engine sim overlap compressors alternatives memory aggregators gradients kernels
-# (default: all of these), convergence, peers, link, language and torch
+# (default: all of these), convergence, peers, link, strangers, language and torch
 rows=bench/rows.tsv
 result=bench/results.json
 # As nodes run: a pool of waiting threads would take turns from what is measured.
@@ -29,6 +29,7 @@ measure() {
         done ;;
     alternatives) python_bench alternatives.py ;;
     memory) "$(dirname "$0")/memory.sh" ;;
+    strangers) "${PYTHON:-python3}" "$(dirname "$0")/strangers.py" ;;
     aggregators) bench/aggregator_bench ;;
     convergence) bench/convergence_bench ;;
     gradients) bench/gradient_bench ;;
@@ -36,7 +37,7 @@ measure() {
     language) python_bench language_model.py ;;
     kernels) bench/kernel_bench ;;
     *)
-        echo "run-bench.sh: $1: expected engine, sim, overlap, peers, link, compressors, alternatives, memory, aggregators, convergence, gradients, kernels, language or torch" >&2
+        echo "run-bench.sh: $1: expected engine, sim, overlap, peers, link, compressors, alternatives, memory, strangers, aggregators, convergence, gradients, kernels, language or torch" >&2
         return 2 ;;
     esac
 }

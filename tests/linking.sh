@@ -18,4 +18,11 @@ check "static linking names the libraries that the library uses" links_staticall
 # Threads of nodes that still run would crash without its code.
 stays_loaded() { readelf -d "$BUILDDIR/.libs/libp2popt.so" >dynamic.out && said dynamic.out NODELETE; }
 check "the library stays in memory when a program unloads it" stays_loaded
+leaves_libzmq_alone() {
+    flags=$(flags_of --cflags --libs) && cc "$SRCDIR/tests/libzmq_host.c" -o host $flags -ldl &&
+        "$P2POPT" init --nodes 2 --method dgd:step=1 --output swarm >init.out &&
+        sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" swarm/swarm.yaml >swarm.yaml &&
+        LD_LIBRARY_PATH=$BUILDDIR/.libs ./host swarm.yaml swarm/node-0.cert_secret
+}
+check "an encrypted node leaves libzmq unchanged" leaves_libzmq_alone
 plan

@@ -85,6 +85,7 @@ check-valgrind: $(check_LTLIBRARIES) $(check_PROGRAMS)
 
 # Not called tests/man: make would build that from man.sh, by its built-in rule, and distribute it.
 EXTRA_DIST += %D%/page-checks
+EXTRA_DIST += %D%/libzmq_host.c
 
 EXTRA_DIST += %D%/pytest_tap.py
 EXTRA_DIST += %D%/browser/conftest.py %D%/browser/overlaps.js %D%/browser/test_page.py %D%/browser/test_server.py

@@ -18,7 +18,6 @@ libcore_la_SOURCES += \
 	%D%/suggestion.c \
 	%D%/text.c %D%/text.h \
 	%D%/token.h \
-	%D%/traces.c %D%/traces.h \
 	%D%/units.c %D%/units_text.h \
 	%D%/utf8.c %D%/utf8.h \
 	%D%/version.c \

@@ -6,7 +6,6 @@
 #include "swarm/description.h"
 #include "transport/endpoint.h"
 #include "transport/zmq/zmq_link.h"
-#include "transport/zmq/zmq_secret.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -71,10 +70,6 @@ open_link(p2p_node *self, const p2p_node_config *config)
 
     if (st == P2P_OK && (st = p2pi_drive_open(&self->driver, config, NULL)) != P2P_OK)
         st = p2pi_fail_context(st, "node %zu", config->rank);
-    if (st == P2P_OK && config->swarm->values.security == P2PI_SECURITY_CURVE && config->on_log != NULL &&
-        !p2pi_zmq_secrets_are_hidden())
-        config->on_log(config->user, 2, config->rank,
-                       "this build of ZeroMQ keeps keys in ordinary memory; see p2popt-node(1)");
     return st;
 }
 

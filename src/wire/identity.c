@@ -3,7 +3,6 @@
 
 #include "base/fail.h"
 #include "base/host.h"
-#include "base/traces.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,13 +13,14 @@
 #include <zmq.h>
 
 enum { CERTIFICATE_MAX = 16384, KEY_LEN = 40 };
+/* Bytes of stack that are erased after ZeroMQ has computed with a secret key. Registers keep their content. */
+enum { KEY_STACK = 16384 };
 
 void
 p2p_identity_clear(p2p_identity *self)
 {
     if (self != NULL)
         sodium_memzero(self, sizeof *self);
-    p2pi_erase_traces(P2PI_PUBLIC_KEY_STACK);
 }
 
 p2p_status
@@ -31,7 +31,7 @@ p2p_identity_new(p2p_identity *out)
     if (out == NULL)
         return p2pi_fail_null(__func__);
     made = zmq_curve_keypair(out->public_key, out->secret_key) == 0;
-    p2pi_erase_traces(P2PI_PUBLIC_KEY_STACK);
+    sodium_stackzero(KEY_STACK);
     if (made)
         return P2P_OK;
     p2p_identity_clear(out);
@@ -129,7 +129,7 @@ p2p_identity_read(p2p_identity *out, const char *path)
     if ((st = read_private(path, text)) == P2P_OK)
         st = parse(out, path, text);
     sodium_memzero(text, sizeof text);
-    p2pi_erase_traces(P2PI_PUBLIC_KEY_STACK);
+    sodium_stackzero(KEY_STACK);
     if (st != P2P_OK)
         p2p_identity_clear(out);
     return st;

@@ -3,7 +3,6 @@
 #include "base/cursor.h"
 #include "base/fail.h"
 #include "base/host.h"
-#include "base/traces.h"
 
 #include <sodium.h>
 #include <zmq.h>
@@ -22,7 +21,6 @@ p2pi_signing_keys(const p2p_identity *identity, uint8_t secret[P2PI_SIGNING_SECR
 
     sodium_memzero(curve, sizeof curve);
     sodium_memzero(seed, sizeof seed);
-    p2pi_erase_traces(P2PI_PUBLIC_KEY_STACK);
     return failed ? p2p_fail(P2P_EINVAL, "the secret key is invalid: no signing key follows from it") : P2P_OK;
 }
 
@@ -87,7 +85,6 @@ p2pi_signed_digest_sign(p2pi_signed_digest *self, uint64_t fingerprint, const ui
 
     write_signed(self, fingerprint, text);
     crypto_sign_detached(self->signature, NULL, text, sizeof text, secret);
-    p2pi_erase_traces(P2PI_PUBLIC_KEY_STACK);
 }
 
 int

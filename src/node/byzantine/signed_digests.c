@@ -33,7 +33,7 @@ struct p2pi_signed_digests {
     int has_news; /* some stored seals may not be forwarded yet */
     size_t nodes;
     size_t versions; /* transcripts in `sent`: 1, or one for each neighbour */
-    uint8_t *secret; /* from sodium_malloc, so no core dump has it */
+    uint8_t secret[P2PI_SIGNING_SECRET];
     p2pi_transcript *sent, *received;
     signing_key *next; /* by rank: keys for p2pi_signed_digests_renew */
     signer of[];       /* by rank */
@@ -111,8 +111,6 @@ p2pi_signed_digests_open(p2pi_signed_digests **out, const p2pi_node_state *node,
     self->byzantine = byzantine;
     self->nodes = nodes;
     self->versions = versions;
-    if ((self->secret = sodium_malloc(P2PI_SIGNING_SECRET)) == NULL)
-        return p2p_fail(P2P_ENOMEM, "node %u: no memory for its signing key", node->rank);
     return take_keys(self, identity);
 }
 
@@ -120,7 +118,7 @@ void
 p2pi_signed_digests_free(p2pi_signed_digests *self)
 {
     if (self != NULL)
-        sodium_free(self->secret);
+        sodium_memzero(self->secret, sizeof self->secret);
 }
 
 /* ---- sending */

@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "base/fail.h"
-#include "transport/zmq/zmq_secret.h"
 #include "transport/zmq/zmq_socket.h"
 
 #include <stdlib.h>
@@ -12,12 +11,12 @@ enum { AGAIN = 1000 /* milliseconds after which a reply counts as lost */ };
 
 /* Nothing is queued for a node that is not there. */
 static int
-prepare(void *socket, const char *key, const p2pi_zmq_secret *secret)
+prepare(void *socket, const char *key, const p2p_identity *identity)
 {
     return p2pi_zmq_set(socket, ZMQ_LINGER, 0) && p2pi_zmq_set(socket, ZMQ_IMMEDIATE, 1) &&
            p2pi_zmq_set(socket, ZMQ_SNDTIMEO, AGAIN) && p2pi_zmq_set(socket, ZMQ_RCVTIMEO, AGAIN) &&
            (key == NULL ||
-            (zmq_setsockopt(socket, ZMQ_CURVE_SERVERKEY, key, 41) == 0 && p2pi_zmq_secret_lend(secret, socket)));
+            (zmq_setsockopt(socket, ZMQ_CURVE_SERVERKEY, key, 41) == 0 && p2pi_zmq_set_identity(socket, identity)));
 }
 
 static p2p_status
@@ -47,11 +46,10 @@ p2pi_zmq_call(const char *endpoint, const char *key, const p2p_identity *identit
               size_t size, double seconds, uint8_t **answer, size_t *len)
 {
     void *context = zmq_ctx_new(), *socket = context != NULL ? zmq_socket(context, ZMQ_DEALER) : NULL;
-    p2pi_zmq_secret *secret = NULL;
-    p2p_status st = key != NULL ? p2pi_zmq_secret_new(&secret, identity) : P2P_OK;
+    p2p_status st = key != NULL ? p2pi_zmq_check_identity(identity) : P2P_OK;
 
     *answer = NULL;
-    if (st == P2P_OK && (socket == NULL || !prepare(socket, key, secret) || zmq_connect(socket, endpoint) != 0))
+    if (st == P2P_OK && (socket == NULL || !prepare(socket, key, identity) || zmq_connect(socket, endpoint) != 0))
         st = p2p_fail(P2P_EIO, "%s: cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
     if (st == P2P_OK)
         st = exchange(socket, endpoint, message, size, seconds, answer, len);
@@ -59,6 +57,5 @@ p2pi_zmq_call(const char *endpoint, const char *key, const p2p_identity *identit
         zmq_close(socket);
     if (context != NULL)
         zmq_ctx_term(context);
-    p2pi_zmq_secret_destroy(&secret);
     return st;
 }

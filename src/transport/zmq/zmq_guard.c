@@ -5,23 +5,18 @@
 #include "base/grow.h"
 #include "base/host.h"
 #include "transport/zmq/accepted.h"
-#include "transport/zmq/imports.h"
 #include "transport/zmq/zmq_socket.h"
 
 #include <math.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/queue.h>
-#include <sys/socket.h>
 
 enum {
-    IN_ALL = 64,   /* half-open connections of all addresses, in addition to one for each neighbour */
-    TURN = 3,      /* seconds for which a handshake can keep its place against newer ones */
-    PERIOD = 50,   /* milliseconds between two checks while a connection is half-open */
-    BUFFER = 8192, /* bytes; ZeroMQ reads more at once only into a long frame */
-    BATCH = 64     /* new connections between two checks */
+    IN_ALL = 64, /* half-open connections of all addresses, in addition to one for each neighbour */
+    TURN = 3,    /* seconds for which a handshake can keep its place against newer ones */
+    PERIOD = 50, /* milliseconds between two checks while a connection is half-open */
+    BATCH = 64   /* new connections between two checks */
 };
 
 typedef struct {
@@ -33,22 +28,16 @@ typedef struct {
 } entry;
 
 struct p2pi_guard {
-    LIST_ENTRY(p2pi_guard) others;
     void *monitor;
     char listen[256];
     size_t neighbours;
     pthread_t thread;
     int running;
     pthread_mutex_t lock; /* protects the members below */
-    int listener;
     entry *entries;
     size_t count, capacity;
     double first_conflict, last_conflict; /* times of the latest series of conflicts for a place */
 };
-
-static LIST_HEAD(, p2pi_guard) guards;
-static pthread_rwlock_t guards_lock = PTHREAD_RWLOCK_INITIALIZER;
-static p2pi_function system_accept, system_recv;
 
 /* ---- limits */
 
@@ -173,72 +162,16 @@ enforce(p2pi_guard *self)
     return half_open > 0;
 }
 
-/* ---- calls of ZeroMQ. A flood is faster than the thread of the guard, so the I/O threads enforce the limits, too. */
-
-static int
-on_accept(int listener, struct sockaddr *address, socklen_t *size, int flags)
-{
-    const int fd = ((__typeof__(&on_accept))system_accept)(listener, address, size, flags);
-
-    if (fd < 0)
-        return fd;
-    pthread_rwlock_rdlock(&guards_lock);
-    for (p2pi_guard *g = LIST_FIRST(&guards); g != NULL; g = LIST_NEXT(g, others)) {
-        pthread_mutex_lock(&g->lock);
-        if (g->listener == listener) {
-            add(g, fd);
-            enforce(g);
-        }
-        pthread_mutex_unlock(&g->lock);
-    }
-    pthread_rwlock_unlock(&guards_lock);
-    return fd;
-}
-
-static int
-is_excessive(int fd)
-{
-    int found = 0;
-
-    pthread_rwlock_rdlock(&guards_lock);
-    for (p2pi_guard *g = LIST_FIRST(&guards); g != NULL; g = LIST_NEXT(g, others)) {
-        pthread_mutex_lock(&g->lock);
-        for (const entry *e = g->entries; e != NULL && e < g->entries + g->count; e++)
-            found |= e->connection.fd == fd && e->state != P2PI_ACCEPTED_READY &&
-                     p2pi_accepted_look(&e->connection) == P2PI_ACCEPTED_EXCESSIVE;
-        pthread_mutex_unlock(&g->lock);
-    }
-    pthread_rwlock_unlock(&guards_lock);
-    return found;
-}
-
-/* The result 0 makes ZeroMQ close the connection. */
-static ssize_t
-on_recv(int fd, void *bytes, size_t len, int flags)
-{
-    return len > BUFFER && is_excessive(fd) ? 0 : ((__typeof__(&on_recv))system_recv)(fd, bytes, len, flags);
-}
-
-static void
-redirect(void)
-{
-    p2pi_import_redirect(p2pi_zmq_library(), "accept4", (p2pi_function)on_accept, &system_accept);
-    p2pi_import_redirect(p2pi_zmq_library(), "recv", (p2pi_function)on_recv, &system_recv);
-}
-
 /* ---- the thread */
 
 static int
 check(p2pi_guard *self)
 {
-    int event, fd, half_open;
+    int fd, half_open;
 
     pthread_mutex_lock(&self->lock);
-    for (int i = 0; i < BATCH && (event = p2pi_zmq_event(self->monitor, &fd)) != 0; i++)
-        if (event == ZMQ_EVENT_LISTENING)
-            self->listener = fd;
-        else
-            add(self, fd);
+    for (int i = 0; i < BATCH && p2pi_zmq_event(self->monitor, &fd) != 0; i++)
+        add(self, fd);
     half_open = enforce(self);
     pthread_mutex_unlock(&self->lock);
     return half_open;
@@ -268,7 +201,6 @@ p2pi_guard_close(p2pi_guard *self, int (*keeps)(const void *user, int fd), const
 p2p_status
 p2pi_guard_start(p2pi_guard **out, void *context, void *router, const char *listen, size_t neighbours)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
     p2pi_guard *self = *out = calloc(1, sizeof *self);
     int error;
 
@@ -277,12 +209,7 @@ p2pi_guard_start(p2pi_guard **out, void *context, void *router, const char *list
     pthread_mutex_init(&self->lock, NULL);
     snprintf(self->listen, sizeof self->listen, "%s", listen);
     self->neighbours = neighbours;
-    self->listener = -1;
-    pthread_once(&once, redirect);
-    pthread_rwlock_wrlock(&guards_lock);
-    LIST_INSERT_HEAD(&guards, self, others);
-    pthread_rwlock_unlock(&guards_lock);
-    error = p2pi_zmq_monitor(&self->monitor, context, router, ZMQ_EVENT_LISTENING | ZMQ_EVENT_ACCEPTED)
+    error = p2pi_zmq_monitor(&self->monitor, context, router, ZMQ_EVENT_ACCEPTED)
                 ? p2pi_start_thread(&self->thread, run, self)
                 : zmq_errno();
     self->running = error == 0;
@@ -297,9 +224,6 @@ p2pi_guard_stop(p2pi_guard **out)
 
     if (self == NULL)
         return;
-    pthread_rwlock_wrlock(&guards_lock);
-    LIST_REMOVE(self, others);
-    pthread_rwlock_unlock(&guards_lock);
     if (self->running)
         pthread_join(self->thread, NULL);
     if (self->monitor != NULL)

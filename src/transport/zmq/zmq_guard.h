@@ -3,7 +3,8 @@
  * thread, because the thread of the node may compute for a long time.
  *
  * The address of a stranger keeps one such connection until the handshake times out. New addresses displace old ones, so
- * no stranger can hold all places.
+ * no stranger can hold all places. The guard learns of a connection after ZeroMQ has accepted it, so a flood can exceed
+ * the limits for a moment.
  */
 #ifndef P2PI_ZMQ_GUARD_H
 #define P2PI_ZMQ_GUARD_H

@@ -26,8 +26,8 @@ typedef struct {
     int wait;         /* the router's receive timeout, as set */
     int poll;         /* epoll descriptor over all sockets; 0: not yet made */
     size_t degree;
-    size_t bound;            /* bytes of the longest message */
-    p2pi_zmq_secret *secret; /* NULL: no encryption */
+    size_t bound; /* bytes of the longest message */
+    int secure;   /* the link uses CURVE */
     p2pi_zap *zap;
     p2pi_guard *guard;
     int has_new_keys;
@@ -111,10 +111,10 @@ note_connection(zmq_link *self, size_t neighbour)
 static int
 read_sender(zmq_link *self, p2pi_zmq_packet *packet, uint32_t *sender)
 {
-    const char *user = self->secret != NULL ? zmq_msg_gets(&packet->message, "User-Id") : NULL;
+    const char *user = self->secure ? zmq_msg_gets(&packet->message, "User-Id") : NULL;
     char *key;
 
-    *sender = self->secret != NULL ? P2PI_SENDER_UNKNOWN - 1 : P2PI_SENDER_UNKNOWN;
+    *sender = self->secure ? P2PI_SENDER_UNKNOWN - 1 : P2PI_SENDER_UNKNOWN;
     if (user == NULL)
         return 1;
     *sender = (uint32_t)strtoul(user, &key, 10);
@@ -351,7 +351,7 @@ static p2p_status
 open_router(zmq_link *self, const p2pi_zmq_config *config)
 {
     size_t size = sizeof self->listen;
-    const size_t frame = self->secret != NULL && self->bound > P2PI_FRAME_LIMIT ? P2PI_FRAME_LIMIT : self->bound;
+    const size_t frame = self->secure && self->bound > P2PI_CURVE_FRAME_LIMIT ? P2PI_CURVE_FRAME_LIMIT : self->bound;
     void *s = self->router = p2pi_zmq_socket(self->context, ZMQ_ROUTER, config->listen, frame, config->linger);
     int ok =
         s != NULL && p2pi_zmq_set(s, ZMQ_ROUTER_MANDATORY, 1) && p2pi_zmq_limit(s, config->burst, config->timeout);
@@ -361,11 +361,11 @@ open_router(zmq_link *self, const p2pi_zmq_config *config)
         return p2p_fail(P2P_EINVAL, "descriptor %d: expected a socket that listens", config->listen_fd);
     if (ok && p2pi_endpoint_is_nat(config->listen))
         return P2P_OK;
-    if (ok && self->secret != NULL &&
+    if (ok && self->secure &&
         (st = p2pi_guard_start(&self->guard, self->context, s, config->listen, self->degree)) != P2P_OK)
         return st;
-    if (ok && self->secret != NULL)
-        ok = p2pi_zmq_set(s, ZMQ_CURVE_SERVER, 1) && p2pi_zmq_secret_lend(self->secret, s) &&
+    if (ok && self->secure)
+        ok = p2pi_zmq_set(s, ZMQ_CURVE_SERVER, 1) && p2pi_zmq_set_identity(s, config->identity) &&
              zmq_setsockopt(s, ZMQ_ZAP_DOMAIN, "p2popt", 6) == 0;
     if (ok && config->listen_fd > 0)
         ok = p2pi_zmq_set(s, ZMQ_USE_FD, config->listen_fd);
@@ -393,6 +393,7 @@ p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config)
     self->client = config->client;
     self->bound = config->message_bound;
     self->degree = config->degree;
+    self->secure = config->identity != NULL;
     self->items = (zmq_pollitem_t *)(self->peers + self->degree);
     self->context = config->context;
     self->owns_context = config->context == NULL;
@@ -400,13 +401,12 @@ p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config)
         st = p2pi_zmq_context(&self->context, 3 * config->degree + 64, 5 * config->degree + 18 + 2 * config->helpers);
     if (st == P2P_OK && self->owns_context)
         zmq_ctx_set(self->context, ZMQ_IO_THREADS, 1 + (int)config->helpers);
-    if (st == P2P_OK && config->identity != NULL &&
-        (st = p2pi_zmq_secret_new(&self->secret, config->identity)) == P2P_OK)
+    if (st == P2P_OK && self->secure && (st = p2pi_zmq_check_identity(config->identity)) == P2P_OK)
         st = p2pi_zap_start(&self->zap, self->context, config->member_count, config->members);
     if (st == P2P_OK)
         st = open_router(self, config);
     for (size_t i = 0; st == P2P_OK && i < self->degree; i++)
-        st = p2pi_zmq_peer_open(&self->peers[i], self->context, self->secret, config, i);
+        st = p2pi_zmq_peer_open(&self->peers[i], self->context, config, i);
     if (st != P2P_OK)
         p2pi_zmq_close(out);
     return st;
@@ -443,7 +443,6 @@ p2pi_zmq_close(p2pi_link **link)
     p2pi_zap_stop(&self->zap);
     if (self->owns_context && self->context != NULL)
         zmq_ctx_term(self->context);
-    p2pi_zmq_secret_destroy(&self->secret);
     p2pi_zmq_spares_clear(&self->spares);
     free(self);
     *link = NULL;

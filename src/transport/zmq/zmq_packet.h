@@ -18,10 +18,16 @@ typedef struct {
 } p2pi_zmq_spares;
 
 /*
- * A chunk fits into one frame, and is not copied. A longer message travels in several frames, because malloc takes new
- * pages for each very long one. The first frame has its length in 8 bytes, little-endian, and the others have its pieces.
+ * A message above these bytes travels in several frames, which the receiver copies into one packet. The first frame has
+ * the length of the message in 8 bytes, little-endian, and the others have its pieces.
  */
-enum { P2PI_FRAME_BYTES = (1 << 22) + (1 << 12), P2PI_FRAME_LIMIT = P2PI_FRAME_BYTES + 64 /* with encryption */ };
+enum {
+    /* A chunk fits into one frame. For much longer frames, malloc would take new pages each time. */
+    P2PI_PLAIN_FRAME_BYTES = (1 << 22) + (1 << 12),
+    /* ZeroMQ has one limit for all frames of a socket, so a stranger can fill a frame of this size in its handshake. */
+    P2PI_CURVE_FRAME_BYTES = 1 << 18,
+    P2PI_CURVE_FRAME_LIMIT = P2PI_CURVE_FRAME_BYTES + 64 /* after the encryption */
+};
 
 /** Make a packet of len bytes. Returns NULL without memory. */
 p2pi_zmq_packet *p2pi_zmq_packet_new(p2pi_zmq_spares *spares, size_t len);

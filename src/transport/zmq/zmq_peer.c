@@ -25,14 +25,20 @@ is_in_process(const p2pi_zmq_peer *self)
 
 /* ---- messages */
 
+static size_t
+frame_bytes(const p2pi_zmq_peer *self)
+{
+    if (is_in_process(self))
+        return SIZE_MAX;
+    return self->secure ? P2PI_CURVE_FRAME_BYTES : P2PI_PLAIN_FRAME_BYTES;
+}
+
 int
 p2pi_zmq_peer_send(p2pi_zmq_peer *self, void *router, p2pi_zmq_packet *packet)
 {
-    const size_t most = is_in_process(self) ? SIZE_MAX : P2PI_FRAME_BYTES;
-
     if (self->inbound.sends && !p2pi_zmq_share(router, &self->inbound.id, ZMQ_SNDMORE))
         return 0;
-    return p2pi_zmq_packet_share_pieces(self->inbound.sends ? router : self->dealer, packet, most);
+    return p2pi_zmq_packet_share_pieces(self->inbound.sends ? router : self->dealer, packet, frame_bytes(self));
 }
 
 /* A change of the connection can reorder messages, so the DEALER gets some time to connect. */
@@ -142,7 +148,7 @@ p2pi_zmq_peer_rekey(p2pi_zmq_peer *self, p2pi_link_event *event)
 /* ---- opening and closing */
 
 static int
-set_keys(p2pi_zmq_peer *self, const p2pi_zmq_secret *own, const char *key)
+set_keys(p2pi_zmq_peer *self, const p2p_identity *own, const char *key)
 {
     if (own == NULL)
         return 1;
@@ -151,7 +157,7 @@ set_keys(p2pi_zmq_peer *self, const p2pi_zmq_secret *own, const char *key)
         snprintf(self->key, sizeof self->key, "%s", key);
         memcpy(self->last, self->key, sizeof self->last);
     }
-    return p2pi_zmq_secret_lend(own, self->dealer);
+    return p2pi_zmq_set_identity(self->dealer, own);
 }
 
 /* An address has one handshake at a time (zmq_guard.h). On loopback, each node can have its own source address. */
@@ -178,8 +184,7 @@ watch(p2pi_zmq_peer *self, void *context)
 }
 
 p2p_status
-p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_secret *secret, const p2pi_zmq_config *config,
-                   size_t i)
+p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_config *config, size_t i)
 {
     const char *endpoint = config->peers[i].endpoint;
     void *s = self->dealer = p2pi_zmq_socket(context, ZMQ_DEALER, endpoint, config->message_bound, config->linger);
@@ -190,8 +195,8 @@ p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_secret *se
     set_endpoint(self, endpoint, config);
     if (s != NULL && p2pi_zmq_limit(s, config->burst, config->timeout) && p2pi_zmq_set(s, ZMQ_IMMEDIATE, 1) &&
         p2pi_zmq_set(s, ZMQ_RECONNECT_IVL, RECONNECT_FIRST) &&
-        p2pi_zmq_set(s, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MOST) && set_keys(self, secret, config->peers[i].key) &&
-        watch(self, context) && connect_peer(self))
+        p2pi_zmq_set(s, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MOST) &&
+        set_keys(self, config->identity, config->peers[i].key) && watch(self, context) && connect_peer(self))
         return P2P_OK;
     return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
 }

@@ -10,7 +10,6 @@
 
 #include "transport/zmq/zmq_link.h"
 #include "transport/zmq/zmq_packet.h"
-#include "transport/zmq/zmq_secret.h"
 
 typedef struct {
     uint32_t rank;
@@ -32,9 +31,8 @@ typedef struct {
     } inbound;
 } p2pi_zmq_peer;
 
-/** Connect to neighbour i of config. secret is NULL without encryption. Close it also after P2P_EIO. */
-p2p_status p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_secret *secret,
-                              const p2pi_zmq_config *config, size_t i);
+/** Connect to neighbour i of config. Close it also after P2P_EIO. */
+p2p_status p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_config *config, size_t i);
 void p2pi_zmq_peer_close(p2pi_zmq_peer *self);
 
 /** Send without waiting. Returns 0 if there is no connection, or if its queue is full. */

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <math.h>
+#include <sodium.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 
 enum { HANDSHAKE_MOST = 15000, TIMEOUT_LEAST = 2000, TIMEOUT_MOST = 600000, CONNECT_MOST = 8000 }; /* milliseconds */
 enum { HOP_MOST = 512 }; /* messages; this limits the memory that a flood takes */
+enum { Z85_KEY = 40 };   /* characters */
 
 static p2p_status
 check_files(size_t wanted)
@@ -43,17 +45,35 @@ p2pi_zmq_context(void **out, size_t sockets, size_t files)
     return p2p_fail(P2P_EIO, "ZeroMQ cannot have %zu sockets: %s", sockets, zmq_strerror(zmq_errno()));
 }
 
-/* The address of a function could be a stub in the program. */
-const void *
-p2pi_zmq_library(void)
-{
-    return zmq_strerror(ETERM);
-}
-
 int
 p2pi_zmq_set(void *socket, int option, int value)
 {
     return zmq_setsockopt(socket, option, &value, sizeof value) == 0;
+}
+
+static int
+is_key(const char *text)
+{
+    uint8_t key[32];
+    const int valid = strnlen(text, Z85_KEY + 1) == Z85_KEY && zmq_z85_decode(key, text) != NULL;
+
+    sodium_memzero(key, sizeof key);
+    return valid;
+}
+
+p2p_status
+p2pi_zmq_check_identity(const p2p_identity *identity)
+{
+    if (identity == NULL || (is_key(identity->public_key) && is_key(identity->secret_key)))
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "the key pair is invalid: expected two keys with 40 characters of Z85");
+}
+
+int
+p2pi_zmq_set_identity(void *socket, const p2p_identity *identity)
+{
+    return zmq_setsockopt(socket, ZMQ_CURVE_PUBLICKEY, identity->public_key, Z85_KEY + 1) == 0 &&
+           zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, identity->secret_key, Z85_KEY + 1) == 0;
 }
 
 /* Limits hold from the moment a socket is bound or connected, so they are set before. */

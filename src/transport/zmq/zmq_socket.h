@@ -2,7 +2,7 @@
 #ifndef P2PI_ZMQ_SOCKET_H
 #define P2PI_ZMQ_SOCKET_H
 
-#include <p2popt/status.h>
+#include <p2popt/node.h>
 #include <stddef.h>
 #include <zmq.h>
 
@@ -16,11 +16,13 @@ enum { P2PI_HIGH_WATER = 64 }; /* messages that a queue of a new socket holds */
  */
 p2p_status p2pi_zmq_context(void **out, size_t sockets, size_t files);
 
-/** Returns an address within libzmq, for imports.h. */
-const void *p2pi_zmq_library(void);
-
 /** Set an option. Returns 0 after an error. */
 int p2pi_zmq_set(void *socket, int option, int value);
+
+/** P2P_EINVAL unless both keys are Z85. identity may be NULL. */
+p2p_status p2pi_zmq_check_identity(const p2p_identity *identity);
+/** Set the checked key pair of a socket. ZeroMQ copies it, and never erases its copies. Returns 0 after an error. */
+int p2pi_zmq_set_identity(void *socket, const p2p_identity *identity);
 
 /**
  * Make a socket that is neither bound nor connected yet.

@@ -1,13 +1,12 @@
 #include "runner.h"
 
-Suite *secrets_suite(void);
 Suite *sim_network_suite(void);
 Suite *zmq_link_suite(void);
 
 int
 main(void)
 {
-    Suite *suites[] = { secrets_suite(), sim_network_suite(), zmq_link_suite() };
+    Suite *suites[] = { sim_network_suite(), zmq_link_suite() };
 
-    return run_suites(3, suites);
+    return run_suites(2, suites);
 }

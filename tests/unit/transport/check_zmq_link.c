@@ -380,7 +380,8 @@ END_TEST
 
 START_TEST(messages_of_several_frames_pass_up_to_the_bound)
 {
-    static const size_t lengths[] = { P2PI_FRAME_BYTES, P2PI_FRAME_BYTES + 1, 2 * P2PI_FRAME_BYTES, 9000000 };
+    const size_t frame = _i ? P2PI_CURVE_FRAME_BYTES : P2PI_PLAIN_FRAME_BYTES;
+    const size_t lengths[] = { frame, frame + 1, 2 * frame, 9000000 };
 
     bound = 9000000;
     open_both(_i);
@@ -464,10 +465,10 @@ START_TEST(a_buffer_is_reused_after_its_last_frame)
 }
 END_TEST
 
-/* A greeting of ZMTP 3.0, and the header of a command of 5 MiB. The connection ends before the handshake times out. */
+/* A greeting of ZMTP 3.0, and the header of a command of 320 KiB. The connection ends before the handshake times out. */
 START_TEST(strangers_cannot_announce_long_frames)
 {
-    static const uint8_t hello[73] = { 0xff, [9] = 0x7f, 3, 0, 'C', 'U', 'R', 'V', 'E', [64] = 6, [70] = 0x50 };
+    static const uint8_t hello[73] = { 0xff, [9] = 0x7f, 3, 0, 'C', 'U', 'R', 'V', 'E', [64] = 6, [70] = 0x05 };
     struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     const struct timeval patience = { 10, 0 };
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
@@ -646,44 +647,6 @@ START_TEST(a_stranger_cannot_use_the_place_of_a_missing_neighbour)
 }
 END_TEST
 
-/* When the greeting of a connection arrives, the node has already closed the one before it. */
-START_TEST(a_flood_does_not_overtake_the_guard)
-{
-    int fds[100];
-
-    open_both(1);
-    fds[0] = stranger_from(1);
-    fds[1] = stranger_from(1);
-    wait_for(count_open(fds, 2) == 1);
-    for (size_t i = 2; i < 100; i++) {
-        fds[i] = stranger_from(1);
-        ck_assert_uint_eq(count_open(&fds[i - 1], 1), 0);
-    }
-    for (size_t i = 0; i < 100; i++)
-        close(fds[i]);
-    close_both();
-}
-END_TEST
-
-/* The frame has an allowed length, but the node ends the connection before it has read much of it. */
-START_TEST(strangers_cannot_fill_a_long_frame)
-{
-    static const uint8_t hello[73] = { 0xff, [9] = 0x7f, 3, 0, 'C', 'U', 'R', 'V', 'E', [64] = 6, [70] = 0x40 };
-    static uint8_t rest[1 << 22];
-    int fd;
-
-    bound = 8000000;
-    open_both(1);
-    wait_for(a.up == 1);
-    fd = stranger_from(1);
-    setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){ 1 << 16 }, sizeof(int));
-    ck_assert_int_eq(write(fd, hello, sizeof hello), sizeof hello);
-    ck_assert_int_lt(send(fd, rest, sizeof rest, MSG_NOSIGNAL), sizeof rest / 4); /* the kernel has buffers */
-    close(fd);
-    close_both();
-}
-END_TEST
-
 /* The stranger at the address of a renews its handshake before it is old. a is a member, and enters nevertheless. */
 START_TEST(a_stranger_does_not_block_its_address)
 {
@@ -774,7 +737,7 @@ START_TEST(a_node_behind_nat_receives_over_its_own_connection)
     close(a.fd);
     a.fd = 0;
     strcpy(a.endpoint, "nat");
-    bound = P2PI_FRAME_BYTES + 1000;
+    bound = P2PI_CURVE_FRAME_BYTES + 1000;
     ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
     ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
     wait_for(a.up == 1);
@@ -833,8 +796,6 @@ zmq_link_suite(void)
     tcase_add_test(tc, an_address_keeps_one_half_open_connection);
     tcase_add_test(tc, a_second_connection_of_a_stranger_closes_the_first);
     tcase_add_loop_test(tc, a_stranger_cannot_use_the_place_of_a_missing_neighbour, 0, 2);
-    tcase_add_test(tc, a_flood_does_not_overtake_the_guard);
-    tcase_add_test(tc, strangers_cannot_fill_a_long_frame);
     tcase_add_test(tc, a_stranger_does_not_block_its_address);
     tcase_add_test(tc, many_addresses_do_not_keep_a_member_out);
     tcase_add_test(tc, a_stranger_cannot_hold_more_than_a_handshake);
