@@ -9,6 +9,7 @@
 
 #include <limits.h>
 #include <math.h>
+#include <p2popt/units.h>
 #include <stdio.h>
 
 /* Do one piece of work within a turn. `most` and `due` are as in p2pi_drive_step. */
@@ -137,7 +138,8 @@ advance_for(p2p_node *self, double seconds, p2p_event *event)
             return P2P_OK;
     } while (is_simulated(self) ? event->kind != P2P_EVENT_WAIT
                                 : isinf(left) || (left = deadline - p2pi_clock()) > 0);
-    return p2p_fail(P2P_ETIMEDOUT, "the node needs no gradient within %g s: call p2p_node_next again", seconds);
+    return p2p_fail(P2P_ETIMEDOUT, "the node needs no gradient within %s: call p2p_node_next again",
+                    p2p_quantity_format(P2P_TIME, seconds).s);
 }
 
 /* ---- the public functions */

@@ -3,6 +3,7 @@
 #include "node/core/quorum.h"
 
 #include <math.h>
+#include <p2popt/units.h>
 
 /* All times are in timeouts. */
 static const double drop_debt = 1.5, most_debt = 4;
@@ -146,7 +147,8 @@ p2pi_stalls_lags(p2pi_stalls *self, size_t i)
     a->debt += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, 3));
     if (a->debt <= most_debt && a->lag <= 1 + a->excused / (1.0 + node->waiting))
         return P2PI_NO_CHANGE;
-    return p2pi_because(P2PI_LOST, "it has held up the round for %.3g s", a->lag * self->timeout);
+    return p2pi_because(P2PI_LOST, "it has held up the round for %s",
+                        p2p_quantity_format(P2P_TIME, a->lag * self->timeout).s);
 }
 
 int

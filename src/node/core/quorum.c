@@ -3,6 +3,7 @@
 #include "base/decimal.h"
 
 #include <math.h>
+#include <p2popt/units.h>
 #include <stdarg.h>
 
 _Static_assert(P2PI_KIND_END <= 64, "p2pi_node_state.ignored has one bit for each kind");
@@ -29,8 +30,8 @@ void
 p2pi_quorum_delayed(const p2pi_node_state *node, size_t i, double seconds)
 {
     if (is_first(node, i, P2PI_ALIVE))
-        p2pi_node_log(node, 1, "node %u delays round %u by %.3g s or more; round-timeout limits this delay",
-                      node->near.peers[i], node->round, seconds);
+        p2pi_node_log(node, 1, "node %u delays round %u by %s or more; round-timeout limits this delay",
+                      node->near.peers[i], node->round, p2p_quantity_format(P2P_TIME, seconds).s);
 }
 
 void

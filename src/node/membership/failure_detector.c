@@ -4,6 +4,7 @@
 #include "node/membership/deadline.h"
 
 #include <math.h>
+#include <p2popt/units.h>
 
 typedef struct {
     int heard; /* since the last tick */
@@ -112,7 +113,7 @@ p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double sinc
 
     if (silence > self->node->values->round_timeout && silence > p2pi_failure_detector_seconds(self, i)) {
         t->overrun = p2pi_failure_detector_seconds(self, i);
-        return p2pi_because(1, "silent for %.3g s", t->overrun);
+        return p2pi_because(1, "silent for %s", p2p_quantity_format(P2P_TIME, t->overrun).s);
     }
     return t->down && now - t->down_at > delay && now - t->heard_at > delay
                ? p2pi_because(1, "the connection is lost")

@@ -5,6 +5,7 @@
 #include "transport/endpoint.h"
 
 #include <math.h>
+#include <p2popt/units.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -245,8 +246,8 @@ p2pi_handshake_wait(p2pi_handshake *self, double started)
         return P2P_OK;
     list_missing(self, missing);
     if (waited > timeout)
-        return p2p_fail(P2P_ETIMEDOUT, "node %u: the swarm is not complete after %g s: %s", node->rank, timeout,
-                        missing);
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: the swarm is not complete after %s: %s", node->rank,
+                        p2p_quantity_format(P2P_TIME, timeout).s, missing);
     p2pi_node_log(node, 2, "waiting for %s", missing);
     if (self->patience == suspicion)
         warn_of_nat(self);

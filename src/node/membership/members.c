@@ -3,6 +3,7 @@
 #include "base/text.h"
 
 #include <math.h>
+#include <p2popt/units.h>
 #include <stdio.h>
 
 enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };
@@ -326,14 +327,14 @@ p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int awaits_
     }
     if (p2pi_members_paused(self))
         return p2p_fail(P2P_ETIMEDOUT,
-                        "node %u: no neighbour is left after round %u, and none has rejoined in %g s: %s", node->rank,
-                        node->round, timeout, lost);
+                        "node %u: no neighbour is left after round %u, and none has rejoined in %s: %s", node->rank,
+                        node->round, p2p_quantity_format(P2P_TIME, timeout).s, lost);
     if (!hope)
         return p2p_fail(P2P_ETIMEDOUT, "node %u: no neighbour is left after round %u: %s", node->rank, node->round,
                         lost);
     self->paused_at = node->now;
     if (logs)
-        p2pi_node_log(node, 1, "no neighbour is left after round %u, waiting for a neighbour for up to %g s: %s",
-                      node->round, timeout, lost);
+        p2pi_node_log(node, 1, "no neighbour is left after round %u, waiting for a neighbour for up to %s: %s",
+                      node->round, p2p_quantity_format(P2P_TIME, timeout).s, lost);
     return P2P_OK;
 }

@@ -4,6 +4,7 @@
 #include "base/fail.h"
 #include "transport/zmq/zmq_socket.h"
 
+#include <p2popt/units.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,9 +31,8 @@ exchange(void *socket, const char *endpoint, const uint8_t *message, size_t size
     while (zmq_send(socket, message, size, 0) < 0 || zmq_msg_recv(&got, socket, 0) < 0)
         if (p2pi_clock() >= until) {
             zmq_msg_close(&got);
-            return p2p_fail(P2P_ETIMEDOUT,
-                            "%s: no answer in %g s: no node listens there, or it does not know this key", endpoint,
-                            seconds);
+            return p2p_fail(P2P_ETIMEDOUT, "%s: no answer in %s: no node listens there, or it does not know this key",
+                            endpoint, p2p_quantity_format(P2P_TIME, seconds).s);
         }
     *len = zmq_msg_size(&got);
     if ((*answer = calloc(*len + 1, 1)) != NULL)

@@ -270,7 +270,7 @@ END_TEST
 START_TEST(a_silent_node_becomes_absent)
 {
     error_with(&settings[2], "nna:f=2", "silent", "sim");
-    ck_log(&out, "silent for 0.5 s");
+    ck_log(&out, "silent for 500 ms");
     ck_assert_uint_eq(out.round[0], 150);
     ck_assert_uint_eq(out.absent[0], 2);
 }

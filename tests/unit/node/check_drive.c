@@ -67,7 +67,7 @@ START_TEST(a_node_without_neighbours_reports_nothing)
     }
     ck_ok(quadratic_of(NULL, 0, &config.problem));
     ck_ok(p2p_node_new(&node, &config));
-    ck_fails(p2p_node_run(node), P2P_ETIMEDOUT, "the swarm is not complete after 0.1 s");
+    ck_fails(p2p_node_run(node), P2P_ETIMEDOUT, "the swarm is not complete after 100 ms");
     ck_assert_int_eq(reports, 0);
     ck_assert_int_eq(p2p_node_end(node), P2P_END_FAILED);
     ck_assert_ptr_null(p2p_node_solution(node).data);
