@@ -6,11 +6,10 @@ until one of them lets a thread continue. The order of all work is therefore the
 
 import concurrent.futures
 import math
-import re
 import threading
 from typing import TYPE_CHECKING, Any, Callable, TypeVar
 
-from . import results
+from . import _units, results
 from ._library import ffi, lib
 from .errors import InvalidArgument, check, new
 from .swarm import Host, Swarm
@@ -19,17 +18,6 @@ if TYPE_CHECKING:
     import pandas
 
 T = TypeVar("T")
-_BITS = {"": 1, "bit": 1, "kbit": 1e3, "mbit": 1e6, "gbit": 1e9}
-_SECONDS = {"": 1, "s": 1, "ms": 1e-3, "us": 1e-6}
-
-
-def _quantity(name: str, value: float | str, units: dict[str, float]) -> float:
-    match = re.fullmatch(r"(\d*\.?\d+(?:e[-+]?\d+)?) ?([a-z]*)(?:/s)?", str(value).lower())
-    if not match or match[2] not in units:
-        raise InvalidArgument(
-            f"{name}={value!r}: expected a number from 0, with unit {'|'.join(filter(None, units))}"
-        )
-    return float(match[1]) * units[match[2]]
 
 
 class _Cancelled(BaseException):
@@ -40,7 +28,7 @@ class _Scheduler(Host):
     """The host of the nodes of one run."""
 
     def __init__(self, nodes: int, bandwidth: float, latency: float, compute: float) -> None:
-        self._handle = new("p2p_simulator", lib.p2p_simulator_new, nodes, latency, bandwidth / 8)
+        self._handle = new("p2p_simulator", lib.p2p_simulator_new, nodes, latency, bandwidth)
         self._compute = compute
         self._turns = [threading.Semaphore(0) for _ in range(nodes)]
         self._earliest = dict.fromkeys(range(nodes), 0.0)  # the running functions, and the ends of their sleeps
@@ -149,7 +137,7 @@ class Simulation:
 
     def sleep(self, seconds: float | str) -> None:
         """Let virtual time pass for the calling function, such as a slow node. Its node stays connected."""
-        self._scheduler.sleep(_quantity("seconds", seconds, _SECONDS))
+        self._scheduler.sleep(_units.parse(_units.TIME, "seconds", seconds))
 
     def record(self, **values: Any) -> None:
         """Add a row to `frame`, with the rank of the calling function and the virtual time."""
@@ -176,13 +164,13 @@ def simulate(
 
     Args:
         nodes: number of nodes.
-        bandwidth: bits per second of each link and direction, or a text such as "10mbit". 0: no limit.
-        latency: seconds of one direction, or a text such as "20ms".
+        bandwidth: bytes per second of each link and direction, or a text such as "10Mbps". 0: no limit.
+        latency: seconds of one direction, or a text such as "20ms". p2popt(1) lists the units.
         compute: seconds of one gradient, or of the local steps of a round. Real computing takes no virtual time.
         settings: keys of p2popt-swarm(5), as for `Swarm`.
 
     Raises:
         InvalidArgument: a quantity or a setting is invalid.
     """
-    times = _quantity("latency", latency, _SECONDS), _quantity("compute", compute, _SECONDS)
-    return Simulation(Swarm(nodes, **settings), _quantity("bandwidth", bandwidth, _BITS), *times)
+    times = _units.parse(_units.TIME, "latency", latency), _units.parse(_units.TIME, "compute", compute)
+    return Simulation(Swarm(nodes, **settings), _units.parse(_units.RATE, "bandwidth", bandwidth), *times)

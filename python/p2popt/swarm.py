@@ -45,7 +45,7 @@ class Swarm:
         listen: the endpoint to bind, if it is not the endpoint in the description.
         file: a description that is read first.
         host: set by `simulate`.
-        settings: keys of the description, with "_" for "-", such as `method="sgd", round_timeout=30`.
+        settings: keys of the description, with "_" for "-", such as `method="sgd", round_timeout="30s"`.
 
     Raises:
         InvalidArgument: a key, a value or an endpoint is invalid.

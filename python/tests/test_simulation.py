@@ -38,6 +38,19 @@ def test_the_clock_counts_bytes_latency_and_computing():
     assert 2 < seconds_of("diloco", latency="100ms") < 3
 
 
+def test_arguments_have_the_units_of_the_tool():
+    seconds = seconds_of("diloco", bandwidth=125000, latency=0.01, compute=120)
+    for rate in "1mbit", "1Mbps", "125kB/s":
+        assert seconds_of("diloco", bandwidth=rate, latency="10ms", compute="2min") == seconds
+    assert p2popt.Swarm(2, round_timeout="2min")["round-timeout"] == "120"
+
+
+@pytest.mark.parametrize("name, value", [("bandwidth", "1Mb"), ("latency", "1MB"), ("compute", -1)])
+def test_a_wrong_quantity_is_refused(name, value):
+    with pytest.raises(p2popt.InvalidArgument, match=f"{name} {value}: expected"):
+        p2popt.simulate(2, **{name: value})
+
+
 def test_a_fragment_travels_during_the_local_steps():
     links = dict(bandwidth="200kbit", compute=1)
     assert seconds_of("streaming-diloco", **links) == pytest.approx(20, rel=0.02)
