@@ -10,7 +10,7 @@ from conftest import TIMEOUT, wait_for
 from selenium.webdriver import ActionChains, Keys
 
 HEART = "--data sample:heart --shard shuffled:validation=20% --problem logistic:lambda=1e-3 --quiet --output out"
-UNITS = {"": 1, "%": 0.01, "B": 1, "kB": 1e3, "MB": 1e6, "GB": 1e9, "ns": 1e-9, "µs": 1e-6, "ms": 1e-3, "s": 1,
+UNITS = {"": 1, "%": 0.01, "B": 1, "kB": 1e3, "MB": 1e6, "GB": 1e9, "ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1,
          "bit/s": 1, "kbit/s": 1e3, "Mbit/s": 1e6, "Gbit/s": 1e9}
 
 
@@ -89,6 +89,16 @@ def finish(start, page, arguments):
     run.find("the run has ended")
     page.open(run, "All rounds done")
     assert run.wait(TIMEOUT) == 0
+
+
+def test_the_page_writes_units_as_the_library_does(start, page):
+    """The texts are those of tests/unit/base/check_units.c."""
+    finish(start, page, f"--nodes 2 --rounds 2 --transport sim {HEART}")
+    texts = page.browser.execute_async_script("""import('./format.js').then(f => arguments[0]([
+        ...[0, 5e-5, 0.9994, 0.9996, 90, 150, 86400, 604800].map(f.duration),
+        ...[0, 2 ** 22, 999999].map(f.bytes), f.rate(1e7)]))""")
+    assert texts == ["0 s", "50 us", "999 ms", "1 s", "90 s", "2.5 min", "24 h", "7 d",
+                     "0 B", "4.19 MB", "1 MB", "10 Mbit/s"]
 
 
 @pytest.mark.parametrize("transport", ["tcp", "inproc"])
