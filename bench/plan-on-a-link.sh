@@ -37,9 +37,9 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/p2popt-link-XXXXXX")
 trap 'rm -rf "$work"' EXIT
 run --compressor identity --profile "$work/round" >/dev/null
 unshare -rn sh "$0" --inside identity "$@" >"$work/measured"
-# Both nodes' vectors share the interface.
+# Both nodes' vectors share the interface. Ethernet and TCP leave 94 % of its rate.
 for compressor in identity "$@"; do
-    "$p2popt-lab" plan --model "$work/round" --bandwidth 5mbit --latency 0.3ms "$compressor" |
+    "$p2popt-lab" plan --model "$work/round" --bandwidth 4.71mbit --latency 0.3ms "$compressor" |
         awk -v name="$compressor" '$1 == name { print name, $3; exit }'
 done | paste -d ' ' - "$work/measured" | awk '
     BEGIN { printf "%-16s %8s %8s %6s\n", "compressor", "planned", "measured", "ratio" }

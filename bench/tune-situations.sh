@@ -9,24 +9,26 @@
 pattern=${1:-*} status=0
 set -f
 
-slow=latency=0.1,bandwidth=7000 far=latency=0.03,bandwidth=1.25e6 fast=latency=0.0002,bandwidth=1.25e8
-straggler=slow=10 faults=$far,churn=12,churn-every=5,churn-for=3 line=latency=0.1,line=7000
+slow=latency=100ms,bandwidth=56kbps far=latency=30ms,bandwidth=10Mbps fast=latency=200us,bandwidth=1Gbps
+straggler=slow=10 faults=$far,churn=12,churn-every=5,churn-for=3 line=latency=100ms,line=56kbps
 
-seconds() { echo "$1" | sed -n 's/^best of [0-9]* trials: \([^ ]*\) s.*/\1/p'; }
+# best FIELD JSON: a field of the best trial.
+best() { echo "$2" | sed -n 's/.*"best":{\([^}]*\)}.*/,\1/p' | sed -En "s/.*,\"$1\":(\"([^\"]*)\"|([^,\"]+)).*/\2\3/p"; }
+seconds() { best seconds "$1" | awk '{ printf "%.3g", $1 }'; }
 
 # compare NAME NETWORKS PROBLEM SETTING
 compare() {
     for network in $2; do
         case $1/$network in $pattern) ;; *) continue ;; esac
         eval "links=\$$network"
-        tune="$P2POPT tune --quiet --nodes 8 --transport sim:cpu=1,$links $3"
+        tune="$P2POPT tune --quiet --json --nodes 8 --transport sim:cpu=1,$links $3"
         manual=$(seconds "$($tune $4 --search no --trials 1 2>/dev/null)")
         found=$($tune --seconds "$BUDGET" 2>/dev/null)
         verdict=ok
         awk -v a="$(seconds "$found")" -v b="$manual" 'BEGIN { exit !(a != "" && b != "" && a <= 1.1 * b) }' ||
             verdict=MISS status=1
         printf '%-4s %-24s %9s %9s  %s\n' $verdict "$1/$network" "${manual:--}" "$(seconds "$found")" \
-            "$(echo "$found" | sed -n 's/.*--topology \([^ ]*\) --method \([^ ]*\) --compressor \([^ ]*\).*/\1 \2 \3/p')"
+            "$(best topology "$found") $(best method "$found") $(best compressor "$found")"
     done
 }
 

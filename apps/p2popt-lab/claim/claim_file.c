@@ -80,20 +80,34 @@ find_measure(const claim *c, const char *label)
     return i;
 }
 
+/* Returns 1 if the text is a number. It may have a unit if the field is a time or a size. */
+static int
+read_limit(const char *field, const char *text, double *limit)
+{
+    char *end;
+
+    if (strstr(field, "seconds") != NULL)
+        return p2p_quantity_parse(P2P_TIME, field, text, limit) == P2P_OK;
+    if (strstr(field, "bits") != NULL)
+        return p2p_quantity_parse(P2P_BITS, field, text, limit) == P2P_OK;
+    if (strstr(field, "bytes") != NULL)
+        return p2p_quantity_parse(P2P_SIZE, field, text, limit) == P2P_OK;
+    *limit = strtod(text, &end);
+    return *end == '\0' && isfinite(*limit);
+}
+
 /* Returns 1 if the words are "when FIELD <= NUMBER", or the same with ">=". */
 static int
 read_trigger(claim_measure *m, char *words)
 {
     const char *when = strsep(&words, " "), *relation;
-    char *end;
 
     m->trigger = strsep(&words, " ");
     relation = strsep(&words, " ");
     if (words == NULL || strcmp(when, "when") != 0)
         return 0;
     m->rising = strcmp(relation, ">=") == 0;
-    m->limit = strtod(words, &end);
-    return (m->rising || strcmp(relation, "<=") == 0) && *end == '\0' && isfinite(m->limit);
+    return (m->rising || strcmp(relation, "<=") == 0) && read_limit(m->trigger, words, &m->limit);
 }
 
 static p2p_status

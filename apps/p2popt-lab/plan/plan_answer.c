@@ -62,8 +62,8 @@ print_measured(const plan_profile *run)
     for (size_t i = 0; i < run->job.count; i++)
         seconds += run->job.layers[i].gap;
     if (run->exchange > 0)
-        printf("measured without a compressor: %.4g ms per round, including %.4g ms to exchange vectors\n",
-               1e3 * seconds, 1e3 * run->exchange);
+        printf("measured without a compressor: %s per round, including %s to exchange vectors\n",
+               p2p_quantity_format(P2P_TIME, seconds).s, p2p_quantity_format(P2P_TIME, run->exchange).s);
 }
 
 static void
@@ -86,8 +86,9 @@ print_verdict(const plan_answer *self)
 void
 plan_answer_print(const plan_answer *self)
 {
-    printf("%zu nodes, %s per link, latency %g ms, a node alone %.4g ms\n", self->net->nodes, self->speed,
-           1e3 * self->net->latency, 1e3 * step_alone(&self->profile->job));
+    printf("%zu nodes, %s per link, latency %s, a node alone %s\n", self->net->nodes, self->speed,
+           p2p_quantity_format(P2P_TIME, self->net->latency).s,
+           p2p_quantity_format(P2P_TIME, step_alone(&self->profile->job)).s);
     print_measured(self->profile);
     printf("%-28s %-8s %5s %11s %8s %7s %11s  %s\n", "compressor", "by", "parts", "ms a round", "speed-up", "scaling",
            "kB sent", "busiest");

@@ -1,6 +1,5 @@
 /* p2popt-lab plan: predicts the time of a round from the layers of a training program, for several bandwidths. */
 #include "common/json_output.h"
-#include "common/plan_quantity.h"
 #include "common/progress.h"
 #include "lab_commands.h"
 #include "plan/plan_answer.h"
@@ -31,7 +30,7 @@ enum { COMPRESSORS_MOST = 33, BANDWIDTHS_MOST = 32, ROWS_MOST = 2 * COMPRESSORS_
 
 static const command_option options[] = {
     { "nodes", 'n', "N", "number of nodes [8, or the number in the model]" },
-    { "bandwidth", 'b', "LIST", "rates of the line of a node, such as 100mbit,12MB [1gbit]" },
+    { "bandwidth", 'b', "RATE,...", "payload rates of the line of a node, such as 100mbit,12MB [1gbit]" },
     { "latency", OPTION_LATENCY, "TIME", "one-way latency, such as 50us or 10ms [1ms]" },
     { "dtype", OPTION_DTYPE, "f32|f64", "element type [f32, or the recorded type]" },
     { "json", OPTION_JSON, NULL, "print one JSON object" },
@@ -82,32 +81,23 @@ typedef struct {
 static void
 take_speeds(planning *p, const char *list)
 {
-    const char *text = list, *end;
+    const char *text = list;
 
-    for (p->speeds = 0; p->speeds < BANDWIDTHS_MOST; text = end + 1) {
+    for (p->speeds = 0; p->speeds < BANDWIDTHS_MOST;) {
         link_speed *s = &p->speed[p->speeds++];
+        const size_t length = strcspn(text, ",");
 
-        s->bytes = quantity_bandwidth(text, &end);
-        if (end == text || (*end != ',' && *end != '\0'))
+        if (length >= sizeof s->text)
             break;
-        snprintf(s->text, sizeof s->text, "%.*s", (int)(end - text), text);
-        if (*end == '\0')
+        snprintf(s->text, sizeof s->text, "%.*s", (int)length, text);
+        s->bytes = command_quantity(&plan_command, "bandwidth", P2P_RATE, s->text, 0.125, 1.25e14);
+        if (text[length] == '\0')
             return;
+        text += length + 1;
     }
     exit(command_usage_error(
         &plan_command, "--bandwidth %s: expected rates such as 100mbit or 12MB, at most %d, separated by commas",
         list, BANDWIDTHS_MOST));
-}
-
-static double
-latency(const char *text)
-{
-    const char *end;
-    const double seconds = quantity_seconds(text, &end);
-
-    if (end == text || *end != '\0')
-        exit(command_usage_error(&plan_command, "--latency %s: expected a time such as 50us or 10ms", text));
-    return seconds;
 }
 
 static double
@@ -133,17 +123,6 @@ pattern(const char *name)
     return STEP_HUB;
 }
 
-static double
-bucket(const char *text)
-{
-    const char *end;
-    const double bytes = quantity_bandwidth(text, &end);
-
-    if (end == text || *end != '\0' || strstr(text, "bit") != NULL)
-        exit(command_usage_error(&plan_command, "--fuse %s: expected a size such as 25MB", text));
-    return bytes;
-}
-
 static void
 take(planning *p, int opt)
 {
@@ -164,7 +143,7 @@ take(planning *p, int opt)
         take_speeds(p, optarg);
         break;
     case OPTION_LATENCY:
-        p->net.latency = latency(optarg);
+        p->net.latency = command_quantity(&plan_command, "latency", P2P_TIME, optarg, 0, 86400);
         break;
     case OPTION_DTYPE:
         p->type = command_dtype(&plan_command, optarg);
@@ -173,7 +152,7 @@ take(planning *p, int opt)
         p->target = share(optarg);
         break;
     case OPTION_FUSE:
-        p->fuse = bucket(optarg);
+        p->fuse = command_quantity(&plan_command, "fuse", P2P_SIZE, optarg, 1, 1e15);
         break;
     case OPTION_COSTS:
         p->costs = optarg;
@@ -348,7 +327,8 @@ answer(planning *p)
         return p2p_fail(P2P_ENOMEM, "no memory for plans of %zu layers", p->profile.job.count);
     }
     if (p->net.nodes == 1 && !p->json)
-        printf("a node alone sends nothing: %.4g ms per round\n", 1e3 * step_alone(&p->profile.job));
+        printf("a node alone sends nothing: %s per round\n",
+               p2p_quantity_format(P2P_TIME, step_alone(&p->profile.job)).s);
     for (size_t i = 0; i < p->speeds && p->net.nodes > 1; i++) {
         plan_answer a = { .profile = &p->profile, .net = &p->net, .speed = p->speed[i].text, .target = p->target };
         const double begun = command_cpu_clock();

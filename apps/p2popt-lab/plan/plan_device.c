@@ -1,6 +1,5 @@
 #include "plan/plan_device.h"
 
-#include "common/plan_quantity.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -20,16 +19,18 @@ find(const plan_device *self, const char *spec)
     return i;
 }
 
-/* Returns 1 if the next two words are a time and a rate in bytes. */
+/* Returns 1 if the next two words are a time and a rate above 0. */
 static int
 read_cost(step_cost *out, char **rest, size_t entry)
 {
-    const char *time = strtok_r(NULL, BLANKS, rest), *rate = strtok_r(NULL, BLANKS, rest), *time_end, *rate_end;
+    const char *time = strtok_r(NULL, BLANKS, rest), *rate = strtok_r(NULL, BLANKS, rest);
+    double seconds, bytes;
 
-    if (rate == NULL || strstr(rate, "bit") != NULL)
+    if (rate == NULL || p2p_quantity_parse(P2P_TIME, "time", time, &seconds) != P2P_OK ||
+        p2p_quantity_parse(P2P_RATE, "rate", rate, &bytes) != P2P_OK || bytes == 0)
         return 0;
-    *out = (step_cost){ quantity_seconds(time, &time_end), (double)entry / quantity_bandwidth(rate, &rate_end) };
-    return *time_end == '\0' && *rate_end == '\0';
+    *out = (step_cost){ seconds, (double)entry / bytes };
+    return 1;
 }
 
 static p2p_status

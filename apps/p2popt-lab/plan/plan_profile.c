@@ -37,7 +37,16 @@ add_layer(plan_profile *p, const char *name, double entries, double gap)
     return P2P_OK;
 }
 
-/* "# forward 0.06"; comments that begin with another word are ignored. */
+/* Returns 1 if the text is a time. Blanks may follow it. */
+static int
+read_time(char *text, double *seconds)
+{
+    for (size_t len = strlen(text); len > 0 && strchr(" \t", text[len - 1]) != NULL; len--)
+        text[len - 1] = '\0';
+    return p2p_quantity_parse(P2P_TIME, "time", text, seconds) == P2P_OK;
+}
+
+/* "# forward 60ms". A comment that begins with another word, or has no number, has no effect. */
 static int
 read_comment(plan_profile *p, const char *line)
 {
@@ -48,15 +57,18 @@ read_comment(plan_profile *p, const char *line)
     } words[] = { { "forward", &p->job.forward, 0 }, { "update", &p->job.update, 0 }, { "together", &p->together, 1 },
                   { "encode", &p->encode, 0 },       { "decode", &p->decode, 0 },     { "exchange", &p->exchange, 0 },
                   { "nodes", &p->nodes, 1 },         { "degree", &p->degree, 1 },     { "entry", &p->entry, 1 } };
-    char word[16];
-    double value;
+    char word[16], text[32], *end;
 
-    if (sscanf(line, "# %15s %lf", word, &value) != 2)
+    if (sscanf(line, "# %15s %31[^\n]", word, text) != 2 || strchr("0123456789+-.", text[0]) == NULL)
         return 1;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         if (strcmp(word, words[i].word) == 0) {
-            *words[i].value = value;
-            return value >= 0 && value <= 1e6 && (!words[i].whole || value == floor(value));
+            double *value = words[i].value;
+
+            if (!words[i].whole)
+                return read_time(text, value) && *value <= 1e6;
+            *value = strtod(text, &end);
+            return end > text && *value >= 0 && *value <= 1e6 && *value == floor(*value);
         }
     return 1;
 }
@@ -64,20 +76,20 @@ read_comment(plan_profile *p, const char *line)
 static p2p_status
 read_line(plan_profile *p, const char *path, size_t number, char *line)
 {
-    char name[PROFILE_NAME_MOST], rest;
+    char name[PROFILE_NAME_MOST], time[32];
     double entries, gap;
 
     line[strcspn(line, "\r\n")] = '\0';
     if (line[0] == '#')
         return read_comment(p, line)
                    ? P2P_OK
-                   : p2p_fail(P2P_EPARSE, "%s:%zu: \"%.60s\": expected seconds, or a count, from 0 to 1000000", path,
+                   : p2p_fail(P2P_EPARSE, "%s:%zu: \"%.60s\": expected a time, or a count, from 0 to 1000000", path,
                               number, line);
     if (line[strspn(line, " \t")] == '\0')
         return P2P_OK;
-    if (sscanf(line, "%31s %lf %lf %c", name, &entries, &gap, &rest) != 3 || !(entries >= 1 && entries < 1e15) ||
-        entries != floor(entries) || !(gap >= 0 && isfinite(gap)))
-        return p2p_fail(P2P_EPARSE, "%s:%zu: \"%.60s\": expected a name, a number of entries and seconds", path,
+    if (sscanf(line, "%31s %lf %31[^\n]", name, &entries, time) != 3 || !(entries >= 1 && entries < 1e15) ||
+        entries != floor(entries) || !read_time(time, &gap))
+        return p2p_fail(P2P_EPARSE, "%s:%zu: \"%.60s\": expected a name, a number of entries and a time", path,
                         number, line);
     return add_layer(p, name, entries, gap);
 }

@@ -203,7 +203,7 @@ static const command_option options[] = {
     { "round", OPTION_ROUND, "K", "round of the first message [0]" },
     { "scale", OPTION_SCALE, "S", "scale of the round [max|x|; 1 for frames]" },
     { "draws", OPTION_DRAWS, "N", "number of messages of a random compressor [100]" },
-    { "seconds", OPTION_SECONDS, "T", "seconds for each timing; 0: no timing [0.2]" },
+    { "seconds", OPTION_SECONDS, "TIME", "time for each timing; 0: no timing [200ms]" },
     { "encode", OPTION_ENCODE, "FILE", "encode the vector, and write the frame to FILE" },
     { "decode", OPTION_DECODE, "FILE", "decode the frame in FILE" },
     { "output", 'o', "FILE", ".npy file for the result of --decode" },
@@ -312,7 +312,7 @@ take(arguments *a, int opt)
         a->setting.draws = (size_t)integer("draws", 1, 1000000000);
         break;
     case OPTION_SECONDS:
-        a->setting.seconds = command_number(&compress_command, "seconds", optarg, 0, 3600);
+        a->setting.seconds = command_quantity(&compress_command, "seconds", P2P_TIME, optarg, 0, 3600);
         break;
     case OPTION_ENCODE:
         a->encode = optarg;

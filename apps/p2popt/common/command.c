@@ -2,6 +2,7 @@
 #include "common/command.h"
 
 #include "common/json_output.h"
+#include "common/progress.h"
 #include "config.h"
 
 #include <assert.h>
@@ -16,6 +17,26 @@
 enum { OPTION_HELP = 1000, OPTION_VERSION, MAX_OPTIONS = 64 };
 
 const char *command_program = "p2popt";
+
+static int
+has_argument(const command *self, const char *name)
+{
+    for (const command_option *o = self->options; o != NULL && o->name != NULL; o++)
+        if (o->argument != NULL && strstr(o->argument, name) != NULL)
+            return 1;
+    return 0;
+}
+
+static void
+print_units(const command *self)
+{
+    if (has_argument(self, "TIME"))
+        puts("A TIME is in seconds, or has a unit, as in 30ms, 5min or 2h.");
+    if (has_argument(self, "SIZE"))
+        puts("A SIZE is in bytes, or has a unit, as in 64kB or 4MiB.");
+    if (has_argument(self, "RATE"))
+        puts("A RATE is in bytes per second, or has a unit, as in 10Mbps, 64kbit or 1MB/s.");
+}
 
 static void
 print_help(const command *self)
@@ -34,8 +55,9 @@ print_help(const command *self)
                  o->argument ? o->argument : "");
         printf("  %-30s %s\n", left, o->help);
     }
-    printf("  %-30s %s\n  %-30s %s\n\nManual: man %s-%s\n", "    --help", "print this text", "    --version",
-           "print the version", command_program, self->name);
+    printf("  %-30s %s\n  %-30s %s\n\n", "    --help", "print this text", "    --version", "print the version");
+    print_units(self);
+    printf("Manual: man %s-%s\n", command_program, self->name);
 }
 
 /* An error may come before the loop over the options reaches --json. */
@@ -46,6 +68,8 @@ command_begin(const command *self, int argc, char **argv)
         for (int i = 1; i < argc && strcmp(o->name, "json") == 0 && strcmp(argv[i], "--") != 0; i++)
             if (strcmp(argv[i], "--json") == 0)
                 json_promise(1);
+    if (progress_check_environment() != P2P_OK)
+        exit(command_usage_error(self, "%s, or never", p2p_last_error()));
 }
 
 static int
@@ -200,6 +224,20 @@ command_number(const command *self, const char *option, const char *text, double
 
     if (end == text || *end != '\0' || !isfinite(value) || value < low || value > high)
         exit(command_usage_error(self, "--%s %s: expected a number from %g to %g", option, text, low, high));
+    return value;
+}
+
+double
+command_quantity(const command *self, const char *option, p2p_quantity kind, const char *text, double low,
+                 double high)
+{
+    double value;
+
+    if (p2p_quantity_parse(kind, option, text, &value) != P2P_OK)
+        exit(command_usage_error(self, "--%s", p2p_last_error()));
+    if (value < low || value > high)
+        exit(command_usage_error(self, "--%s %s: expected %s to %s", option, text, p2p_quantity_format(kind, low).s,
+                                 p2p_quantity_format(kind, high).s));
     return value;
 }
 

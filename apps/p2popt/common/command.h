@@ -59,6 +59,9 @@ double command_cpu_clock(void);
 long long command_integer(const command *self, const char *option, const char *text, long long low, long long high);
 /** The same for a finite number. */
 double command_number(const command *self, const char *option, const char *text, double low, double high);
+/** The same for a time, a size or a rate with an optional unit. The result and the bounds are in the base unit. */
+double command_quantity(const command *self, const char *option, p2p_quantity kind, const char *text, double low,
+                        double high);
 /** The same for the argument of --dtype: f32 or f64. */
 p2p_dtype command_dtype(const command *self, const char *text);
 

@@ -17,7 +17,6 @@ libtoolcommon_a_SOURCES = \
 	%D%/local_objective.c %D%/local_objective.h \
 	%D%/method_choice.c %D%/method_choice.h \
 	%D%/output_file.c %D%/output_file.h \
-	%D%/plan_quantity.c %D%/plan_quantity.h \
 	%D%/plot.c %D%/plot.h \
 	%D%/program.c %D%/program.h \
 	%D%/progress.c %D%/progress.h \

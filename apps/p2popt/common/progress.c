@@ -5,6 +5,7 @@
 #include "os_descriptor.h"
 
 #include <math.h>
+#include <p2popt/units.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,21 +31,27 @@ static struct {
     side_thread ticker;
 } display;
 
-duration_text
-progress_duration(double seconds)
+/* The time after which an operation shows its progress. */
+static p2p_status
+read_delay(double *seconds)
 {
-    static const struct {
-        double seconds;
-        const char *name;
-    } units[] = { { 86400, "d" }, { 3600, "h" }, { 60, "min" }, { 1, "s" } };
-    duration_text text = { "over 1000 d" };
-    size_t unit = 0;
+    const char *given = getenv("P2POPT_PROGRESS");
 
-    while (unit < 3 && seconds < 2 * units[unit].seconds)
-        unit++;
-    if (seconds < 1000 * units[0].seconds)
-        snprintf(text.s, sizeof text.s, "%.0f %s", ceil(seconds / units[unit].seconds), units[unit].name);
-    return text;
+    *seconds = 2;
+    if (given == NULL || given[0] == '\0')
+        return P2P_OK;
+    if (strcmp(given, "never") != 0)
+        return p2p_quantity_parse(P2P_TIME, "P2POPT_PROGRESS", given, seconds);
+    *seconds = INFINITY;
+    return P2P_OK;
+}
+
+p2p_status
+progress_check_environment(void)
+{
+    double seconds;
+
+    return read_delay(&seconds);
 }
 
 /* ---- with the lock held */
@@ -60,11 +67,11 @@ forget_after_fork(void)
 static void
 prepare(void)
 {
-    const char *given = getenv("P2POPT_PROGRESS");
-    const double seconds = given == NULL ? 2 : strcmp(given, "never") == 0 ? INFINITY : atof(given);
+    double seconds;
 
     if (display.prepared)
         return;
+    read_delay(&seconds);
     display.prepared = 1;
     display.terminal = isatty(STDERR_FILENO);
     display.interval = display.terminal ? redraw_seconds : seconds;
@@ -93,9 +100,9 @@ describe(FILE *out, const operation *o, double now)
     fprintf(out, "%s: %s%s", o->name, o->state, o->state[0] != '\0' ? ", " : "");
     if (!isnan(o->fraction))
         fprintf(out, "%.0f %%, ", floor(100 * o->fraction));
-    fputs(progress_duration(floor(passed)).s, out);
+    fputs(p2p_quantity_format(P2P_TIME, floor(passed)).s, out);
     if (o->fraction > 0 && o->fraction < 1)
-        fprintf(out, ", ETA %s", progress_duration(passed / o->fraction - passed).s);
+        fprintf(out, ", ETA %s", p2p_quantity_format(P2P_TIME, ceil(passed / o->fraction - passed)).s);
 }
 
 static void

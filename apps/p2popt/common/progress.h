@@ -24,11 +24,7 @@ void progress_quiet(void);
 /** Show a line outside an operation, unless the last such line is too recent. The first one appears at once. */
 void progress_show(const char *line);
 
-typedef struct {
-    char s[16];
-} duration_text;
-
-/** "90 s", "3 h" or "over 1000 d". */
-duration_text progress_duration(double seconds);
+/** Check the variable P2POPT_PROGRESS. P2P_EPARSE. */
+p2p_status progress_check_environment(void);
 
 #endif

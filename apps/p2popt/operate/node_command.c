@@ -169,7 +169,7 @@ static void
 on_report(void *user, const p2p_report *r)
 {
     node_run *run = user;
-    char bits[32], time[LOG_TIME];
+    char time[LOG_TIME];
 
     run->last = *r;
     failed_sites_take(&run->failed, r);
@@ -186,9 +186,8 @@ on_report(void *user, const p2p_report *r)
     progress_print_quality(stderr, r->accuracy, r->validation_value, r->validation_accuracy);
     if (!isnan(r->residual))
         fprintf(stderr, "  bound %.2e", r->residual);
-    fprintf(stderr, "  %s sent  %zu of %zu neighbours  %.1f s\n",
-            progress_bits((double)r->bits_sent, bits, sizeof bits), r->neighbours - r->absent, r->neighbours,
-            r->seconds);
+    fprintf(stderr, "  %s sent  %zu of %zu neighbours  %s\n", p2p_quantity_format(P2P_BITS, (double)r->bits_sent).s,
+            r->neighbours - r->absent, r->neighbours, p2p_quantity_format(P2P_TIME, r->seconds).s);
 }
 
 static void
@@ -395,11 +394,11 @@ static void
 print_summary(const node_run *run)
 {
     static const char *const ends[] = { "", "all rounds done", "tolerance reached", "stopped", "failed" };
-    char bits[32];
 
-    printf("%s%s after round %u: %s sent, %.1f s", ends[p2p_node_end(running)],
+    printf("%s%s after round %u: %s sent, %s", ends[p2p_node_end(running)],
            run->missed && run->last.checked == 0 ? ", suboptimality unknown," : "", (unsigned)run->last.round,
-           progress_bits((double)run->last.bits_sent, bits, sizeof bits), run->last.seconds);
+           p2p_quantity_format(P2P_BITS, (double)run->last.bits_sent).s,
+           p2p_quantity_format(P2P_TIME, run->last.seconds).s);
     if (run->last.checked > 0)
         printf("; bound %.3g for the data of %zu nodes", run->last.residual, run->last.checked);
     puts(run->missed ? "; tolerance NOT met" : "");

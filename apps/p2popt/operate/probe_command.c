@@ -4,7 +4,6 @@
  */
 #include "commands.h"
 #include "common/json_output.h"
-#include "common/plan_quantity.h"
 #include "common/progress.h"
 #include "common/swarm_part.h"
 
@@ -122,7 +121,8 @@ on_report(void *user, const p2p_report *r)
         w->seconds[r->round] = r->seconds;
     w->disturbed |= r->absence_count > 0;
     if (self->part.rank >= 0 && r->round >= self->rounds)
-        progress_update((double)r->round / (double)self->rounds - 1, "messages of %g kB", 1e-3 * self->bytes);
+        progress_update((double)r->round / (double)self->rounds - 1, "messages of %s",
+                        p2p_quantity_format(P2P_SIZE, self->bytes).s);
 }
 
 static void
@@ -152,8 +152,8 @@ set_up(const probing *self)
         { "report-every", "1" },
         { "zstd", "no" },
         { "digest-every", "0" },
-        { "round-timeout-most", "3600" },
-        { "round-timeout", "3600" },
+        { "round-timeout-most", "1h" },
+        { "round-timeout", "1h" },
     };
     p2p_status st = P2P_OK;
 
@@ -239,7 +239,7 @@ static p2p_status
 measure(probing *self)
 {
     p2p_node_config config = { .size = sizeof config, .on_report = on_report, .on_log = on_log, .user = self };
-    const double megabytes = 1e-6 * self->bytes * (double)self->rounds;
+    const double bytes = self->bytes * (double)self->rounds;
     p2p_status st;
 
     if ((st = p2p_method_register(&probe_table)) != P2P_OK || (st = make_swarm(self)) != P2P_OK ||
@@ -250,11 +250,11 @@ measure(probing *self)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", p2p_swarm_size(self->swarm));
     if ((st = look_around(self)) != P2P_OK)
         return st;
-    if (self->part.rank >= 0 && megabytes >= 10)
+    if (self->part.rank >= 0 && bytes >= 1e7)
         fprintf(stderr,
-                "p2popt probe: notice: each neighbour gets %g MB, which takes %.0f s at 1 Mbit/s. "
+                "p2popt probe: notice: each neighbour gets %s, which takes %s at 1 Mbit/s. "
                 "On a slow link, give --bytes 10kB --rounds 6 at all nodes\n",
-                megabytes, 8 * megabytes);
+                p2p_quantity_format(P2P_SIZE, bytes).s, p2p_quantity_format(P2P_TIME, 8 * bytes / 1e6).s);
     return run_rounds(self, &config);
 }
 
@@ -313,6 +313,8 @@ static void
 print(const probing *self, const link_figures *f)
 {
     const size_t nodes = p2p_swarm_size(self->swarm);
+    const p2p_quantity_text latency = p2p_quantity_format(P2P_TIME, f->latency);
+    const p2p_quantity_text rate = p2p_quantity_format(P2P_RATE, f->bandwidth);
 
     if (self->json) {
         json_t *object =
@@ -322,8 +324,8 @@ print(const probing *self, const link_figures *f)
         json_print(object, JSON_COMPACT);
         return;
     }
-    printf("latency %.3g ms, %.3g MB/s to %zu neighbours\n", 1e3 * f->latency, 1e-6 * f->bandwidth, f->neighbours);
-    printf("p2popt tune --nodes %zu --links %.4gkB,%.3gms ...\n", nodes, 1e-3 * f->bandwidth, 1e3 * f->latency);
+    printf("latency %s, %s to %zu neighbours\n", latency.s, rate.s, f->neighbours);
+    printf("p2popt tune --nodes %zu --links '%s,%s' ...\n", nodes, rate.s, latency.s);
 }
 
 /* ---- arguments */
@@ -340,17 +342,6 @@ static const command_option options[] = {
     { "json", OPTION_JSON, NULL, "print one JSON object" },
     { NULL, 0, NULL, NULL }
 };
-
-static double
-size_of(const char *text)
-{
-    const char *end;
-    const double bytes = quantity_bandwidth(text, &end);
-
-    if (end == text || *end != '\0' || strstr(text, "bit") != NULL || !(bytes >= 8 && bytes <= 1e9))
-        exit(command_usage_error(&probe_command, "--bytes %s: expected a size from 0.1kB to 1GB, such as 1MB", text));
-    return bytes;
-}
 
 static void
 take(probing *p, int opt)
@@ -377,7 +368,7 @@ take(probing *p, int opt)
         p->part.transport = optarg;
         break;
     case OPTION_BYTES:
-        p->bytes = size_of(optarg);
+        p->bytes = command_quantity(self, "bytes", P2P_SIZE, optarg, 8, 1e9);
         break;
     case OPTION_ROUNDS:
         p->rounds = command_integer(self, "rounds", optarg, 4, ROUNDS_MAX);

@@ -4,7 +4,6 @@
 #include "common/json_output.h"
 #include "operate/control_socket.h"
 #include "operate/status_page.h"
-#include "run/progress_line.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -34,12 +33,11 @@ text(const json_t *object, const char *key)
 static void
 print_neighbour(const json_t *n)
 {
-    char out[32], in[32];
-
-    printf("%-9.0f %-10s %10.0f %8.0f s %12s/s %12s/s %7.0f  %s\n", number(n, "rank"), text(n, "state"),
-           number(n, "since_round"), number(n, "seconds"),
-           progress_bits(number(n, "bits_per_second_out"), out, sizeof out),
-           progress_bits(number(n, "bits_per_second_in"), in, sizeof in), number(n, "resyncs"), text(n, "why"));
+    printf("%-9.0f %-10s %10.0f %10s %14s %14s %7.0f  %s\n", number(n, "rank"), text(n, "state"),
+           number(n, "since_round"), p2p_quantity_format(P2P_TIME, number(n, "seconds")).s,
+           p2p_quantity_format(P2P_RATE, number(n, "bits_per_second_out") / 8).s,
+           p2p_quantity_format(P2P_RATE, number(n, "bits_per_second_in") / 8).s, number(n, "resyncs"),
+           text(n, "why"));
 }
 
 /* Where the node's iterate stands, as far as that is known. */
@@ -74,11 +72,11 @@ print_table(const json_t *status)
     const json_t *neighbour;
     size_t i;
 
-    printf(
-        "node %.0f: %s, round %.0f, %.0f s: %.0f %% computing, %.0f %% encoding, %.0f %% decoding, %.0f %% waiting\n",
-        number(status, "rank"), text(status, "state"), number(status, "round"), seconds,
-        share * number(status, "compute_seconds"), share * number(status, "encode_seconds"),
-        share * number(status, "decode_seconds"), share * number(status, "wait_seconds"));
+    printf("node %.0f: %s, round %.0f, %s: %.0f %% computing, %.0f %% encoding, %.0f %% decoding, %.0f %% waiting\n",
+           number(status, "rank"), text(status, "state"), number(status, "round"),
+           p2p_quantity_format(P2P_TIME, seconds).s, share * number(status, "compute_seconds"),
+           share * number(status, "encode_seconds"), share * number(status, "decode_seconds"),
+           share * number(status, "wait_seconds"));
     print_iterate(status);
     printf("%-9s %-10s %10s %10s %14s %14s %7s  %s\n", "neighbour", "state", "from round", "for", "out", "in",
            "resyncs", "why");

@@ -26,20 +26,6 @@ progress_line_end(progress_line *self)
     progress_clear();
 }
 
-const char *
-progress_bits(double bits, char *text, size_t cap)
-{
-    static const char *const units[] = { "bit", "kbit", "Mbit", "Gbit", "Tbit", "Pbit" };
-    size_t unit = 0;
-
-    while (bits >= 1000 && unit < 5) {
-        bits /= 1000;
-        unit++;
-    }
-    snprintf(text, cap, "%.3g %s", bits, units[unit]);
-    return text;
-}
-
 /* Rounds to go: to the limit, or sooner where the gap has been shrinking at a steady rate towards the tolerance. */
 static double
 rounds_left(const progress_line *self, const p2p_round_figures *f)
@@ -75,17 +61,16 @@ static void
 describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
 {
     const double rate = (double)(f->round - f->resumed) / fmax(command_clock() - self->started, 1e-9);
-    char bits[32];
 
     fprintf(out, "round %u", (unsigned)f->round);
     print_number(out, isnan(f->gap) ? "value" : "gap", isnan(f->gap) ? f->value : f->gap);
     if (f->absent > 0)
         fprintf(out, "  %zu links down", f->absent);
-    fprintf(out, "  ETA %s", progress_duration(rounds_left(self, f) / fmax(rate, 1e-9)).s);
+    fprintf(out, "  ETA %s", p2p_quantity_format(P2P_TIME, ceil(rounds_left(self, f) / rate)).s);
     progress_print_quality(out, f->accuracy, f->validation_value, f->validation_accuracy);
     print_number(out, "bound", f->residual);
     print_number(out, "consensus", f->consensus_distance);
-    fprintf(out, "  %s/node  %.0f rounds/s", progress_bits(f->bits, bits, sizeof bits), rate);
+    fprintf(out, "  %s/node  %.0f rounds/s", p2p_quantity_format(P2P_BITS, f->bits).s, rate);
 }
 
 void

@@ -20,7 +20,4 @@ void progress_line_end(progress_line *self);
 /** Print "  accuracy 97.1 %  validation loss 0.093 (96.5 %)", without the numbers that are NaN. */
 void progress_print_quality(FILE *out, double accuracy, double validation_value, double validation_accuracy);
 
-/** Bits in words: "812 bit", "40.5 kbit", "1.24 Gbit". */
-const char *progress_bits(double bits, char *text, size_t cap);
-
 #endif

@@ -1,7 +1,6 @@
 #include "run/run_results.h"
 
 #include "common/json_output.h"
-#include "run/progress_line.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -201,7 +200,6 @@ void
 run_print_summary(const run_outcome *o)
 {
     double dense = bits_uncompressed(o);
-    char sent[32], full[32];
 
     printf("%s, %s, %s of %zu nodes, %s, dimension %zu\n",
            *o->parameters ? o->parameters : p2p_swarm_get(o->swarm, "method"), p2p_swarm_get(o->swarm, "compressor"),
@@ -216,15 +214,16 @@ run_print_summary(const run_outcome *o)
                o->validation_value);
     else if (!isnan(o->validation_value))
         printf("validation: loss %.6g over the samples held out\n", o->validation_value);
-    printf("sent %s per node; uncompressed it would be %s (%.3g %%)\n",
-           progress_bits(o->last.bits, sent, sizeof sent), progress_bits(dense, full, sizeof full),
-           dense > 0 ? 100 * o->last.bits / dense : 0);
-    printf("nominal %s, as papers count; with headers, to all neighbours, %.4g kB\n",
-           progress_bits(o->last.nominal, sent, sizeof sent), o->last.bytes / 1000);
-    printf("%.2f s, %.0f rounds/s over %s\n", o->seconds, rate(o), o->transport);
+    printf("sent %s per node; uncompressed it would be %s (%.3g %%)\n", p2p_quantity_format(P2P_BITS, o->last.bits).s,
+           p2p_quantity_format(P2P_BITS, dense).s, dense > 0 ? 100 * o->last.bits / dense : 0);
+    printf("nominal %s, as papers count; with headers, to all neighbours, %s\n",
+           p2p_quantity_format(P2P_BITS, o->last.nominal).s, p2p_quantity_format(P2P_SIZE, o->last.bytes).s);
+    printf("%s, %.0f rounds/s over %s\n", p2p_quantity_format(P2P_TIME, o->seconds).s, rate(o), o->transport);
     if (o->times.encode > 0)
-        printf("a round of the busiest node: %.3g ms in gradients, %.3g ms in messages, %.3g ms of waiting\n",
-               1e3 * o->times.compute, 1e3 * (o->times.encode + o->times.decode), 1e3 * o->times.exchange);
+        printf("a round of the busiest node: %s in gradients, %s in messages, %s of waiting\n",
+               p2p_quantity_format(P2P_TIME, o->times.compute).s,
+               p2p_quantity_format(P2P_TIME, o->times.encode + o->times.decode).s,
+               p2p_quantity_format(P2P_TIME, o->times.exchange).s);
     if (o->lost > 0)
         printf("%zu of %zu nodes have failed; f and f* cover the remaining nodes\n", o->lost, o->nodes);
     if (o->output != NULL)

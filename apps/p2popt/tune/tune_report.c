@@ -201,8 +201,9 @@ tune_report_best(const tuner *search)
                text);
         return;
     }
-    printf("best of %zu trials: %.3g s, %.3g bits per node and %u rounds to %s\n", search->count, best->seconds,
-           best->bits, best->rounds, text);
+    printf("best of %zu trials: %s, %s per node and %u rounds to %s\n", search->count,
+           p2p_quantity_format(P2P_TIME, best->seconds).s, p2p_quantity_format(P2P_BITS, best->bits).s, best->rounds,
+           text);
     print_command(search);
 }
 

@@ -77,7 +77,7 @@ tune_request_take(tune_request *self, int opt, const char *argument)
     else if (opt == OPTION_ACCURACY)
         set_goal(self, GOAL_ACCURACY, command_number(cmd, "accuracy", argument, 0, 1));
     else if (opt == OPTION_SECONDS)
-        self->seconds = command_number(cmd, "seconds", argument, 0.01, 1e6);
+        self->seconds = command_quantity(cmd, "seconds", P2P_TIME, argument, 0.01, 14 * 86400);
     else if (opt == OPTION_TRIALS)
         self->trials = (size_t)command_integer(cmd, "trials", argument, 1, 10000);
     else if (opt == OPTION_OPTIMUM)

@@ -21,7 +21,7 @@ enum {
     { "loss", OPTION_LOSS, "X", "goal: this value of f" }, \
     { "accuracy", OPTION_ACCURACY, "X", "goal: this accuracy from 0 to 1, on the validation rows if there are any" }, \
     { "minimise", OPTION_MINIMISE, "seconds|bits", "cost of a trial [seconds]" }, \
-    { "seconds", OPTION_SECONDS, "T", "CPU seconds for all trials on one network [45]" }, \
+    { "seconds", OPTION_SECONDS, "TIME", "CPU time for all trials on one network [45s]" }, \
     { "trials", OPTION_TRIALS, "N", "maximum number of trials on one network [1000]" }, \
     { "optimum", OPTION_OPTIMUM, "auto|none|FILE", "source of the minimiser [auto]" }, \
     { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "attack in all trials, such as alie@3" }
