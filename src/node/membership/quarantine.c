@@ -1,6 +1,7 @@
 #include "node/membership/quarantine.h"
 
 #include <math.h>
+#include <p2popt/units.h>
 #include <stdio.h>
 
 enum {
@@ -209,7 +210,8 @@ suspend(p2pi_quarantine *self, size_t i, double timeouts, const char *why)
     const double seconds = timeouts * self->node->values->round_timeout;
 
     self->of[i].until = self->node->now + seconds;
-    p2pi_node_log(self->node, 1, "node %u is quarantined for %g s: %s", self->node->near.peers[i], seconds, why);
+    p2pi_node_log(self->node, 1, "node %u is quarantined for %s: %s", self->node->near.peers[i],
+                  p2p_quantity_format(P2P_TIME, seconds).s, why);
 }
 
 static double
