@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Iterable
 import numpy as np
 from numpy.typing import ArrayLike
 
-from . import results
+from . import _units, results
 from ._library import ffi, lib, sized, text
 from ._objective import Objective
 from ._swarm_run import SwarmRun
@@ -61,7 +61,8 @@ class Result:
         self._label = f"{swarm['method']}, {swarm['compressor']}"
 
     def __repr__(self) -> str:
-        return f"<Result of {self._label}: f = {self.value:.10g} after {self.rounds} rounds, {self.bits:.3g} bits>"
+        sent = _units.format(_units.BITS, self.bits)
+        return f"<Result of {self._label}: f = {self.value:.10g} after {self.rounds} rounds, {sent}>"
 
     @functools.cached_property
     def optimum(self) -> float:

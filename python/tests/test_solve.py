@@ -22,6 +22,11 @@ def ridge(x):
     return np.mean((X @ x - Y) ** 2) / 2 + 0.05 * x @ x
 
 
+def test_a_result_prints_its_bits_with_a_unit():
+    result = p2popt.solve(X, Y, problem=RIDGE, nodes=3, method="gd", rounds=20)
+    assert repr(result).endswith(f"{result.bits / 1000:.3g} kbit>")
+
+
 @pytest.mark.parametrize(
     "settings",
     [
