@@ -15,6 +15,12 @@ open_rule(p2pi_screening *self, const char *spec, size_t count, p2p_view shape)
     return st == P2P_EINVAL ? p2pi_fail_context(st, "node %u", (unsigned)self->group->rank) : st;
 }
 
+int
+p2pi_screening_has_memory(const p2pi_screening *self)
+{
+    return p2pi_aggregator_memory(self->rule).data != NULL;
+}
+
 static p2p_status
 take_memory(p2pi_screening *self, p2pi_states *states)
 {

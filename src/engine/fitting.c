@@ -1,6 +1,5 @@
 #include "engine/fitting.h"
 
-#include "aggregate/aggregator_family.h"
 #include "base/option_value.h"
 
 #include <string.h>
@@ -151,7 +150,7 @@ used_aggregator(p2pi_part *part)
                         "robust-choco and other gossip methods, and at a root with rosdhb, gd, dqsgd, dcgd, ef-sgd, "
                         "dasha, sgda-ra, m-sgda-ra and seg-ra",
                         method, s->spec);
-    if (s->gossip && count_screened(part) > 1 && p2pi_aggregator_memory(s->rule).data != NULL)
+    if (s->gossip && count_screened(part) > 1 && p2pi_screening_has_memory(s))
         return p2p_fail(P2P_ENOTSUP,
                         "aggregator \"%s\" starts from its previous result: method \"%s\" combines more than one "
                         "kind of vector; use geomed, or method robust-gossip or robust-choco",
