@@ -24,4 +24,55 @@ begin && echo '#include "base/fail.h"' >src/method/a.c
 check "a private header in a method is found" finds "includes base/fail.h"
 begin && define a 'step();' 58
 check "long functions are found" finds "p2pi_a has 61 lines" "0 of 1 functions"
+
+# ---- whole trees. Each test adds one line to a tree that passes.
+
+# add FILE LINE
+add() { mkdir -p "tree/${1%/*}" && echo "$2" >>"tree/$1"; }
+tree() {
+    rm -rf tree && mkdir -p tree/src tree/tests tree/examples tree/bench && : >tree/src/layer-exceptions
+    printf '%s\n' 'base:' 'transport: base' 'model: base' 'node: base' \
+        'node/core:' 'node/membership: node/core' 'node/state: node/core' >tree/src/layers
+    add include/p2popt/api.h '#include <stddef.h>'
+    add src/base/fail.h '#include <p2popt/api.h>'
+    add src/base/os/os_memory.h '#include <malloc.h>'
+    add src/base/os/os_memory.c 'int advice = madvise(0, 0, 0);'
+    add src/transport/zmq/accepted.c '#include <linux/tcp.h>'
+    add src/transport/endpoint.c '#include "base/os/os_memory.h"'
+    add src/model/model.h '#include "base/fail.h"'
+    add src/node/core/inbox.h '#include "base/fail.h"'
+    add src/node/core/outbox.h '#include "node/core/inbox.h"'
+    add src/node/membership/members.h '#include "node/core/inbox.h"'
+    add src/node/state/saving.c '#include "node/core/inbox.h"'
+    add src/node/drive.h '#include "node/membership/members.h"'
+    add apps/tool/model/predict.h '#include "os_memory.h"'
+    add apps/lab/lab.c '#include "model/predict.h"'
+}
+tree_passes() { SRCDIR=$work/tree "$SRCDIR/tools/check-layers" >found; }
+# refuses FILE LINE MESSAGE
+refuses() { tree && add "$1" "$2" && ! tree_passes && said found "$3"; }
+
+tree
+check "a tree that follows the rules passes" eval 'tree_passes || ! cat found'
+check "a module cannot include a higher one" refuses src/base/text.c '#include "model/model.h"' "not allow model in base"
+check "nor can a folder of the node" refuses src/node/core/new.c '#include "model/model.h"' "not allow model in node"
+check "a folder of the node cannot include a higher one" \
+    refuses src/node/core/new.c '#include "node/membership/members.h"' "not allow node/membership in node/core"
+check "nor one that its line does not name" \
+    refuses src/node/state/saving.c '#include "node/membership/members.h"' "not allow node/membership in node/state"
+check "nor the files at the top" refuses src/node/state/saving.c '#include "node/drive.h"' "not allow node in node/state"
+check "a relative path is no way around" refuses src/base/text.c '#include "../model/model.h"' "a file below src/"
+check "a new module needs a line" refuses src/solve/solve.c '' "no line for src/solve"
+check "so does a new folder of the node" refuses src/node/new/new.c '' "no line for src/node/new"
+check "a line needs its folder" refuses src/layers 'sim: base' "no folder src/sim"
+check "the lines cannot form a cycle" refuses src/layers 'sim: later' "expected a folder of an earlier line"
+check "a program cannot include a private header" refuses apps/lab/lab.c '#include "model/model.h"' "which is private"
+check "nor can a public header" refuses include/p2popt/api.h '#include "base/fail.h"' "which is private"
+for file in src/base/text.c src/transport/endpoint.c apps/lab/lab.c include/p2popt/api.h; do
+    check "a header of Linux is found in $file" refuses $file '#include <sys/inotify.h>' "not in tools/portable-headers"
+done
+check "so is a header of glibc in a condition" refuses apps/lab/lab.c '#  include <malloc.h>' "not in tools/portable-headers"
+for line in '#define _GNU_SOURCE' 'int fd = accept4(0, 0, 0, 0);' 'int flags = MAP_ANONYMOUS;' 'char *p = "/proc/self";'; do
+    check "an extension is found: ${line#\#}" refuses src/model/model.c "$line" "extensions of Linux or glibc"
+done
 plan

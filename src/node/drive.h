@@ -2,7 +2,7 @@
 #ifndef P2PI_DRIVE_H
 #define P2PI_DRIVE_H
 
-#include "node/machine.h"
+#include "node/protocol/machine.h"
 #include "transport/sim/sim_network.h"
 
 /** Copy the config of a program, which may have another size, and start libsodium. P2P_EINVAL, P2P_ENOTSUP, P2P_EIO. */

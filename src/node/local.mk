@@ -2,7 +2,6 @@ libcore_la_SOURCES += \
 	%D%/any_thread.c \
 	%D%/drive.c %D%/drive.h \
 	%D%/enquiry.c \
-	%D%/machine.h \
 	%D%/node.c \
 	%D%/own_loop.c %D%/own_loop.h \
 	%D%/preflight.c %D%/preflight.h \
@@ -49,6 +48,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/components.h \
 	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/loading.c %D%/protocol/loading.h \
+	%D%/protocol/machine.h \
 	%D%/protocol/message_kinds.c %D%/protocol/message_kinds.h \
 	%D%/protocol/mode.h \
 	%D%/protocol/pairwise_exchange.c %D%/protocol/pairwise_exchange.h \

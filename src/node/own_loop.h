@@ -5,7 +5,7 @@
 #ifndef P2PI_OWN_LOOP_H
 #define P2PI_OWN_LOOP_H
 
-#include "node/machine.h"
+#include "node/protocol/machine.h"
 
 typedef struct {
     p2p_problem *problem; /* describes the layers and the constants; NULL: the node has no own loop */

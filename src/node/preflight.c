@@ -2,7 +2,7 @@
 
 #include "base/fail.h"
 #include "data/data_read.h"
-#include "node/machine.h"
+#include "node/protocol/machine.h"
 #include "swarm/description.h"
 
 #include <stdio.h>

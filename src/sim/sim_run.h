@@ -2,7 +2,7 @@
 #ifndef P2PI_SIM_RUN_H
 #define P2PI_SIM_RUN_H
 
-#include "node/machine.h"
+#include "node/protocol/machine.h"
 #include "transport/sim/sim_network.h"
 
 typedef struct p2pi_sim_run p2pi_sim_run;

@@ -2,7 +2,7 @@
 #ifndef SPOILER_H
 #define SPOILER_H
 
-#include "node/machine.h"
+#include "node/protocol/machine.h"
 
 typedef enum {
     SPOIL_NOTHING,

@@ -1,6 +1,4 @@
 /* DOT goes through a pipe to the layout program; its picture goes to a file that is renamed when all went well. */
-#include "config.h"
-
 #include "graph/topology_draw.h"
 
 #include "os_descriptor.h"

@@ -7,7 +7,7 @@
 #ifndef P2PI_MODE_H
 #define P2PI_MODE_H
 
-#include "node/machine.h"
+#include "node/protocol/machine.h"
 
 typedef struct {
     int asynchronous; /* 1: the nodes have no common rounds. Else 0 */

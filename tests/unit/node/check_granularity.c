@@ -1,7 +1,7 @@
 /* What the compressor is given at once: the spec that a description's granularity makes of its compressor. */
 #include "runner.h"
 
-#include "node/machine.h"
+#include "node/protocol/machine.h"
 #include "swarm/granularity.h"
 #include "swarms.h"
 

@@ -5,7 +5,7 @@
 #ifndef POST_OFFICE_H
 #define POST_OFFICE_H
 
-#include "node/machine.h"
+#include "node/protocol/machine.h"
 
 enum { OFFICE_NODES = 3, OFFICE_MESSAGES = 1024 };
 
