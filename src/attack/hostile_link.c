@@ -85,7 +85,7 @@ release(p2pi_link *link, p2pi_packet *packet)
 static int
 answer(p2pi_link *link, p2pi_packet *packet)
 {
-    return inner_of(link)->vt->answer(inner_of(link), packet);
+    return inner_of(link)->vt->reply(inner_of(link), packet);
 }
 
 static int
@@ -97,7 +97,7 @@ origin(p2pi_link *link)
 static void
 cut(p2pi_link *link)
 {
-    inner_of(link)->vt->cut(inner_of(link));
+    inner_of(link)->vt->disconnect(inner_of(link));
 }
 
 p2pi_link *

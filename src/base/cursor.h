@@ -1,4 +1,4 @@
-/* Little-endian reading and writing of bytes; the first short read or write fails the cursor for good. */
+/* Little-endian reading and writing of bytes. After one short read or write, the cursor stays failed. */
 #ifndef P2PI_CURSOR_H
 #define P2PI_CURSOR_H
 

@@ -13,8 +13,8 @@
  * Read a decimal number at the start of a NUL-terminated text: sign, digits, fraction, exponent; no hexadecimal, no
  * "inf" or "nan". Correctly rounded.
  *
- * @param end set behind the number; text itself if there is none.
- * @return the value; an infinity where it is beyond the doubles.
+ * @param end set to the first byte after the number, or to text if there is no number.
+ * @return the value, or an infinity if it exceeds the range of a double.
  */
 double p2pi_decimal(const char *text, const char **end);
 

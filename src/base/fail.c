@@ -30,7 +30,7 @@ p2p_last_error(void)
     return message;
 }
 
-/* Values in a message come from files and peers: one line, and nothing that a terminal would obey. */
+/* Values in a message come from files and peers. The message must stay one line without control characters. */
 static void
 keep(const char line[MESSAGE_MAX])
 {

@@ -1,4 +1,4 @@
-/* Inside the library: p2p_fail and friends. */
+/* Private additions to p2p_fail. */
 #ifndef P2PI_FAIL_H
 #define P2PI_FAIL_H
 

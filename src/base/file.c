@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Where a link leads, if it leads somewhere. */
+/* Resolve symbolic links. A path that cannot be resolved is copied unchanged. */
 static p2p_status
 follow(const char *path, char *out, size_t cap)
 {
@@ -80,9 +80,9 @@ sync_folder(const char *path)
 }
 
 const char *
-p2pi_file_settle(const p2pi_new_file *file)
+p2pi_file_sync(const p2pi_new_file *file)
 {
-    if (ferror(file->stream)) /* an earlier write: what errno says now is of something else */
+    if (ferror(file->stream)) /* an earlier write failed, and errno may have changed since then */
         return "the file is incomplete: is the disk full?";
     if (fflush(file->stream) != 0 || (file->temporary[0] != '\0' && fsync(fileno(file->stream)) != 0))
         return strerror(errno);
@@ -93,7 +93,7 @@ p2p_status
 p2pi_file_commit(p2pi_new_file *file)
 {
     const int in_place = file->temporary[0] == '\0';
-    const char *why = p2pi_file_settle(file);
+    const char *why = p2pi_file_sync(file);
 
     if (fclose(file->stream) != 0 && why == NULL)
         why = strerror(errno);

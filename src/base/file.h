@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-/** A file being written under a temporary name beside its own; what is no file (a device, a pipe), in place. */
+/** A file that is written under a temporary name in its folder. A device or a pipe is written directly. */
 typedef struct {
     FILE *stream;
     char path[4096];      /* with symbolic links followed, so that these stay */
@@ -17,14 +17,14 @@ typedef struct {
 
 /** Start writing; mode is the permission bits of the file (0644, 0600). P2P_EIO. */
 p2p_status p2pi_file_begin(p2pi_new_file *out, const char *path, mode_t mode);
-/** Flush and fsync. NULL, or why not all of it is on the disk. */
-const char *p2pi_file_settle(const p2pi_new_file *file);
-/** Flush, fsync, rename into place, fsync the folder. On any error nothing is left behind. P2P_EIO. */
+/** Flush and fsync. Returns NULL, or the reason of the failure. */
+const char *p2pi_file_sync(const p2pi_new_file *file);
+/** Flush, fsync, rename into place, fsync the folder. An error removes the temporary file. P2P_EIO. */
 p2p_status p2pi_file_commit(p2pi_new_file *file);
 /** Remove the temporary file. Safe after commit. */
 void p2pi_file_abandon(p2pi_new_file *file);
 
-/** Read a whole file of at most limit bytes; *out is from malloc, with a NUL behind it. P2P_EIO, P2P_ENOMEM. */
+/** Read a whole file of at most limit bytes. *out is from malloc, and a NUL follows. P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_file_read(const char *path, size_t limit, uint8_t **out, size_t *len);
 
 /** Length of a path without the suffix. 0 if the path does not end with the suffix. */

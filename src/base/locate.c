@@ -1,4 +1,4 @@
-/* Where installed files are: the folders of $P2POPT_DATADIR, then the folder that configure chose. */
+/* Finds installed files. It searches the folders of $P2POPT_DATADIR, then the folder that configure chose. */
 #include <p2popt/data.h>
 
 #include "base/fail.h"
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* The path in one folder; whether the file is there. */
+/* Write the path within one folder. Returns 1 if the file exists. */
 static int
 found(char *path, size_t cap, p2pi_span folder, const char *relative)
 {
@@ -29,7 +29,7 @@ p2p_data_locate(char *path, size_t cap, const char *relative)
             return P2P_OK;
     if (found(path, cap, p2pi_span_of(P2P_DATADIR), relative))
         return P2P_OK;
-    /* Nowhere: where an installed one would be. */
+    /* No folder has the file. The result is the path that an installed file would have. */
     len = snprintf(path, cap, "%s/%s", P2P_DATADIR, relative);
     if (len < 0 || (size_t)len >= cap)
         return p2p_fail(P2P_ENOSPC, "%s/%s: the path is longer than %zu bytes", P2P_DATADIR, relative, cap - 1);

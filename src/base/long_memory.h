@@ -1,4 +1,4 @@
-/* Memory for arrays of any length, and what long ones gain by large pages. */
+/* Aligned memory for arrays. Long arrays use huge pages. */
 #ifndef P2PI_LONG_MEMORY_H
 #define P2PI_LONG_MEMORY_H
 
@@ -9,10 +9,10 @@
 enum { P2PI_MEMORY_ALIGN = 64 };
 
 /**
- * size bytes, a multiple of P2PI_MEMORY_ALIGN and aligned to it, to be freed; NULL if there are none.
+ * As malloc, but aligned to P2PI_MEMORY_ALIGN. size must be a multiple of that.
  *
- * Long arrays ask for large pages: a pass over several of them then takes about a third less time. They do not begin
- * with one, or all would compete for the same lines of the cache.
+ * Huge pages save a third of the time of a pass over several long arrays. An array is not aligned to a huge page,
+ * because all arrays would then compete for the same lines of the cache.
  */
 static inline void *
 p2pi_long_memory(size_t size)

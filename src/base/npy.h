@@ -1,4 +1,4 @@
-/* The header of NumPy's .npy format: what the bytes behind it are. */
+/* The header of NumPy's .npy format. It describes the entries that follow it. */
 #ifndef P2PI_NPY_H
 #define P2PI_NPY_H
 

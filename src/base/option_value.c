@@ -1,4 +1,4 @@
-/* Every message names the value that was given and what is allowed instead. */
+/* Every message names the given value and the allowed values. */
 #include "base/option_value.h"
 
 #include "base/decimal.h"
@@ -155,7 +155,7 @@ read_size(const p2p_option *o, const char *text, int64_t *value)
     return 1;
 }
 
-/* The factor of "auto*4" goes in the bits of a NaN that say nothing. */
+/* The factor of "auto*4" is stored in the payload of a NaN. */
 static int
 read_step(const p2p_option *o, const char *text, double *value)
 {
@@ -178,7 +178,7 @@ read_step(const p2p_option *o, const char *text, double *value)
     return 1;
 }
 
-/* A share is whatever has a % or lies below 1; a count is an integer of at least 1. */
+/* A value with % or below 1 is a fraction. A count is an integer of at least 1. */
 static int
 read_count(const p2p_option *o, const char *text, p2p_count *value)
 {
@@ -248,7 +248,7 @@ is_number(const p2p_option *o)
     return o->type <= P2P_OPT_COUNT || o->type == P2P_OPT_STEP || has_unit(o);
 }
 
-/* What an option allows, for messages: "a number from 0 to 1", ... */
+/* The allowed values of an option, for messages: "a number from 0 to 1", ... */
 static void
 allowed(const p2p_option *o, char *text, size_t cap)
 {
@@ -331,7 +331,7 @@ p2pi_option_set(const char *family, const char *member, const p2p_option *o, p2p
 
 /* ---- writing */
 
-/* The factor is a float: in the fewest digits that read back as it. */
+/* The factor is a float. It gets the fewest digits that read back as the same float. */
 static void
 format_auto(double factor, char *text, size_t cap)
 {

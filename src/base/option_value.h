@@ -6,7 +6,7 @@
 
 #include "base/span.h"
 
-/** Set one option from text. P2P_EINVAL: the message names the value, and what is allowed instead. */
+/** Set one option from text. P2P_EINVAL: the message names the value, and the allowed values. */
 p2p_status p2pi_option_set(const char *family, const char *member, const p2p_option *option, p2pi_span value,
                            void *param);
 /** The option named by key or one of its further names, or NULL. */

@@ -13,7 +13,7 @@ p2pi_span p2pi_span_of(const char *text);
 int p2pi_span_is(p2pi_span span, const char *word);
 
 /**
- * Take the next piece up to a separator that is not inside parentheses; rest moves behind it.
+ * Take the next piece up to a separator that is not inside parentheses. rest then begins after the separator.
  *
  * @return 0 when rest is exhausted. An empty text has one empty piece: check for that first if it matters.
  */

@@ -6,10 +6,10 @@
 
 #include "base/span.h"
 
-/** Bytes of a buffer for the longest spec there may be. */
+/** Bytes of a buffer for the longest allowed spec. */
 enum { P2PI_SPEC_MAX = 1024 };
 
-/** The name of a spec (up to ':') and its options (behind it; empty if none). */
+/** The name of a spec (up to ':') and its options (after it, and possibly empty). */
 void p2pi_spec_split(p2pi_span spec, p2pi_span *name, p2pi_span *options);
 
 /**

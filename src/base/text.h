@@ -1,4 +1,4 @@
-/* Building short texts in fixed buffers: what does not fit is cut. */
+/* Builds short texts in fixed buffers. A text that is too long is truncated. */
 #ifndef P2PI_TEXT_H
 #define P2PI_TEXT_H
 

@@ -52,11 +52,11 @@ typedef struct {
     /** Send without waiting. The caller keeps the packet. Returns 0 without a connection, or if its queue is full. */
     int (*send)(p2pi_link *self, size_t neighbour, p2pi_packet *packet);
     /** Within arrived: reply over the connection of the received packet. Returns 0 if that fails. */
-    int (*answer)(p2pi_link *self, p2pi_packet *packet);
+    int (*reply)(p2pi_link *self, p2pi_packet *packet);
     /** Within arrived: returns a number that identifies this connection, or -1. */
     int (*origin)(p2pi_link *self);
     /** Within arrived: end that connection, if there is one. */
-    void (*cut)(p2pi_link *self);
+    void (*disconnect)(p2pi_link *self);
 } p2pi_link_vt;
 
 struct p2pi_link {

@@ -38,7 +38,7 @@ answer_packet(p2pi_link *link, p2pi_packet *packet)
 {
     p2pi_link *inner = ((spoiler *)link)->inner;
 
-    return inner->vt->answer(inner, packet);
+    return inner->vt->reply(inner, packet);
 }
 
 static int
@@ -54,7 +54,7 @@ cut_origin(p2pi_link *link)
 {
     p2pi_link *inner = ((spoiler *)link)->inner;
 
-    inner->vt->cut(inner);
+    inner->vt->disconnect(inner);
 }
 
 static p2pi_packet *

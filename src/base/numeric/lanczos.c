@@ -87,7 +87,7 @@ residual_of(const tridiagonal *t, int end, double theta)
     return t->b[t->k - 1] * fabs(s[t->k - 1]) / sqrt(norm);
 }
 
-/* Renew an end's Ritz value; whether it is good enough, or not wanted. */
+/* Update the Ritz value of one end. Returns 1 if it is accurate enough, or not wanted. */
 static int
 settled(const tridiagonal *t, int end, double relative, p2pi_ritz *ritz)
 {
@@ -116,7 +116,7 @@ start_vector(size_t n, double *v)
         v[i] /= sqrt(norm);
 }
 
-/* y -= c x, and what is left times z. */
+/* y -= c x. Returns the inner product of the new y and z. */
 static double
 subtract_and_dot(size_t n, double *restrict y, double c, const double *restrict x, const double *restrict z)
 {
@@ -126,7 +126,7 @@ subtract_and_dot(size_t n, double *restrict y, double c, const double *restrict 
     return dot;
 }
 
-/* y -= c x, and the square of what is left. */
+/* y -= c x. Returns the squared norm of the new y. */
 static double
 subtract_and_square(size_t n, double *restrict y, double c, const double *restrict x)
 {
@@ -143,7 +143,7 @@ divide(size_t n, double *y, double c)
         y[i] /= c;
 }
 
-/* One step: w = A v - b before, its part along v is a, what is left has length b and is the next v. */
+/* One iteration: w = A v - b before, a = <w, v>, b = |w - a v|, and the next v is (w - a v) / b. */
 static void
 step(size_t n, p2pi_apply *apply, void *user, tridiagonal *t, double **before, double **v, double **w)
 {
@@ -191,7 +191,7 @@ p2pi_lanczos(size_t n, p2pi_apply *apply, void *user, size_t most, double relati
 
         step(n, apply, user, &t, &before, &v, &w);
         t.scale = fmax(t.scale, fabs(t.a[t.k - 1]));
-        /* What is rounding against the entries so far ends the iteration: the vectors span all there is to find. */
+        /* If b is only a rounding error of the entries so far, the vectors span an invariant subspace. */
         last = t.k == most || t.b[t.k - 1] <= DBL_EPSILON * t.scale;
         if (t.k < check && !last)
             continue;

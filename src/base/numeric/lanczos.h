@@ -16,9 +16,9 @@ typedef struct {
 /**
  * Lanczos without reorthogonalisation, three vectors of memory, from a fixed start: the same bits on every machine.
  *
- * @param most      products at most.
- * @param relative  stop when each residual wanted is at most this share of its value, or of the size of rounding.
- * @param low, high set to the smallest and largest Ritz value; NULL: not wanted. A residual above what was asked for
+ * @param most      maximum number of products.
+ * @param relative  stop when each residual wanted is at most this fraction of its value, or of the size of rounding.
+ * @param low, high set to the smallest and largest Ritz value; NULL: not wanted. A residual above the tolerance
  *        means that `most` was reached.
  * @return P2P_OK; P2P_ENOMEM.
  *
@@ -28,13 +28,13 @@ typedef struct {
 p2p_status p2pi_lanczos(size_t n, p2pi_apply *apply, void *user, size_t most, double relative, p2pi_ritz *low,
                         p2pi_ritz *high);
 
-/** What rounding may move a Ritz value of an operator whose largest eigenvalue is `scale`. */
+/** Bound on the rounding error of a Ritz value of an operator whose largest eigenvalue is `scale`. */
 double p2pi_lanczos_rounding(double scale);
 
 /**
  * The largest eigenvalue from above.
  *
- * @param most  products at most; 0: a default that is enough for any spectrum met so far.
+ * @param most  maximum number of products; 0: a default that suffices for all tested spectra.
  * @param value set to the largest Ritz value plus 16 times its residual: not below the eigenvalue, and relative 1e-9
  *        above it at most, unless `most` was reached.
  * @return P2P_OK; P2P_ENOMEM.

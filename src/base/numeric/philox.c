@@ -55,7 +55,7 @@ p2pi_philox_blocks(const p2p_random *r, uint64_t first, size_t count, uint32_t *
 {
     const p2pi_philox_kernel *kernel = __atomic_load_n(&in_use, __ATOMIC_RELAXED);
 
-    if (kernel == NULL) { /* two threads that come here at once choose the same */
+    if (kernel == NULL) { /* concurrent threads choose the same kernel */
         kernel = fastest();
         __atomic_store_n(&in_use, kernel, __ATOMIC_RELAXED);
     }

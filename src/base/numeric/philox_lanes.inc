@@ -1,6 +1,6 @@
 /*
- * Philox4x32-10 on vectors of 64-bit lanes, a block a lane: each word of the counter is the low half of a lane, what
- * the multiplication leaves above it is never looked at. The includer sets
+ * Philox4x32-10 on vectors of 64-bit lanes, a block a lane: each word of the counter is the low half of a lane.
+ * The high half is ignored after a multiplication. The includer sets
  *
  *     FN(name), TARGET, VEC, LANES     the type of a vector and how many blocks it holds
  *     SET1(x), LOAD(p), STORE(p, v), ADD(a, b), XOR(a, b), XOR3(a, b, c)
@@ -35,7 +35,7 @@ FN(store)(FN(lanes) x, uint32_t *words)
     STORE(words + 2 * LANES, SECOND(ab, cd));
 }
 
-/* What the first two rounds make of the words that all counters share, with the keys that it meets. */
+/* The results of the first two rounds for the words that all counters share, combined with their keys. */
 typedef struct {
     VEC c_1, a_2, c_2, d_2;
 } FN(common);

@@ -1,4 +1,4 @@
-/* Streams of Philox words, and what is made of them. */
+/* Streams of Philox words, and the distributions that use them. */
 #include <p2popt/random.h>
 
 #include "base/numeric/clones.h"

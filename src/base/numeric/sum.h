@@ -16,7 +16,7 @@ p2pi_sum_fold(double *a)
     return a[0];
 }
 
-/** Add the expression term for i = 0 .. n-1, which uses the variable named by i, to the accumulators a[16]; where more
+/** Add the expression term for i = 0 .. n-1, which uses the variable named by i, to the accumulators a[16]. If more
  * terms follow, n is a multiple of 16. */
 #define P2PI_SUM_ADD(a, n, i, term)                                                                                  \
     do {                                                                                                             \

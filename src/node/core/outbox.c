@@ -146,7 +146,7 @@ p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t
     p2pi_packet *packet = p2pi_outbox_packet(self, &h, payload);
 
     if (packet != NULL)
-        self->node->link->vt->answer(self->node->link, packet);
+        self->node->link->vt->reply(self->node->link, packet);
     p2pi_packet_release(self->node, &packet);
 }
 

@@ -84,7 +84,7 @@ p2pi_quarantine_stranger(p2pi_quarantine *self, uint32_t sender)
     if (p2pi_worth_a_line(++self->strangers))
         p2pi_node_log(self->node, 1, "a bad message from %s (%llu so far): %s", who,
                       (unsigned long long)self->strangers, p2p_last_error());
-    self->node->link->vt->cut(self->node->link);
+    self->node->link->vt->disconnect(self->node->link);
 }
 
 /* Without authentication, an invalid packet counts against the neighbour that used its connection last. */
@@ -183,7 +183,7 @@ p2pi_quarantine_admit(p2pi_quarantine *self, size_t i, p2pi_rate_limit limit)
     const p2pi_node_state *node = self->node;
 
     if (node->edges[i].standing == P2PI_BANNED) {
-        node->link->vt->cut(node->link);
+        node->link->vt->disconnect(node->link);
         return P2PI_NO_CHANGE;
     }
     if (limit == P2PI_UNLIMITED || (limit == P2PI_LIMITED_IF_ROBUST && node->tolerated == 0) ||

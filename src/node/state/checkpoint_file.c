@@ -92,7 +92,7 @@ p2pi_checkpoint_save(const p2pi_checkpoint *self, const char *path, uint32_t rou
         return st;
     write_file(self, file.stream, round);
     /* The older file may go only when the newer one is on the disk. */
-    if ((why = p2pi_file_settle(&file)) == NULL && rename(path, previous) != 0 && errno != ENOENT)
+    if ((why = p2pi_file_sync(&file)) == NULL && rename(path, previous) != 0 && errno != ENOENT)
         why = strerror(errno);
     if (why != NULL) {
         st = p2p_fail(P2P_EIO, "%s: no checkpoint of round %u: %s", path, (unsigned)round, why);

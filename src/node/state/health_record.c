@@ -162,7 +162,7 @@ p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header)
     char *text;
 
     if (self->on_ask == NULL || (!stops && self->node->now < self->replied_at + between)) {
-        self->node->link->vt->cut(self->node->link);
+        self->node->link->vt->disconnect(self->node->link);
         return 0;
     }
     self->replied_at = self->node->now;

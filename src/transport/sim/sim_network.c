@@ -29,7 +29,7 @@ typedef struct {
     size_t count;
     const uint32_t *peers;
     double *free_at;                /* by neighbour: end of the last transmission */
-    double out_free_at, in_free_at; /* the same for the two directions of the line */
+    double out_free_at, in_free_at; /* end of the last transmission in each direction of the line */
     p2pi_processor processor;
     double frozen_until;
     p2pi_link_client client;
@@ -43,9 +43,9 @@ struct p2pi_sim {
     uint64_t order;
     event *heap; /* later events, the earliest first */
     size_t heaped, heap_capacity;
-    event *line; /* events of this very time, first in first out: line[head .. tail) of a ring of line_room */
+    event *line; /* events of the current time, first in first out: a ring buffer with `lined` entries from `head` */
     size_t head, lined, line_capacity;
-    uint32_t answering;
+    uint32_t reply_to;
     p2p_random random; /* of losses */
     p2pi_sim_fate *fate;
     void *fate_user;
@@ -168,14 +168,14 @@ transmit(double *free_at, double start, size_t len, double rate)
 
 /* A packet passes its connection and the lines of both nodes at the same time. The slowest of them decides. */
 static double
-arrival(sim_link *from, size_t way, size_t len)
+arrival(sim_link *from, size_t neighbour, size_t len)
 {
     p2pi_sim *self = from->network;
     const double start = p2pi_processor_time(&from->processor, self->now);
-    const double carried = transmit(&from->free_at[way], start, len, self->links.bandwidth);
+    const double carried = transmit(&from->free_at[neighbour], start, len, self->links.bandwidth);
     const double sent = transmit(&from->out_free_at, start, len + LINE_OVERHEAD, self->links.line);
     const double received =
-        transmit(&self->link[from->peers[way]].in_free_at, start, len + LINE_OVERHEAD, self->links.line);
+        transmit(&self->link[from->peers[neighbour]].in_free_at, start, len + LINE_OVERHEAD, self->links.line);
 
     return fmax(carried, fmax(sent, received)) + self->links.latency;
 }
@@ -233,14 +233,14 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
 }
 
 static int
-answer_packet(p2pi_link *link, p2pi_packet *packet)
+send_reply(p2pi_link *link, p2pi_packet *packet)
 {
     sim_link *from = (sim_link *)link;
     p2pi_sim *self = from->network;
 
-    if (!self->link[self->answering].present)
+    if (!self->link[self->reply_to].present)
         return 0;
-    return carry(self, from->node, self->answering, self->now + self->links.latency, packet);
+    return carry(self, from->node, self->reply_to, self->now + self->links.latency, packet);
 }
 
 /* There are no connections. */
@@ -252,14 +252,13 @@ no_origin(p2pi_link *link)
 }
 
 static void
-cut_nothing(p2pi_link *link)
+disconnect_nothing(p2pi_link *link)
 {
     (void)link;
 }
 
-static const p2pi_link_vt link_vt = {
-    make_packet, release_packet, send_packet, answer_packet, no_origin, cut_nothing
-};
+static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet,
+                                      send_reply,  no_origin,      disconnect_nothing };
 
 /* ---- the network */
 
@@ -297,7 +296,7 @@ p2pi_sim_destroy(p2pi_sim **out)
 
 /* Inform the neighbours of a node that their connection to it has changed. */
 static void
-tell_neighbours(p2pi_sim *self, const sim_link *changed, p2pi_link_event what)
+notify_neighbours(p2pi_sim *self, const sim_link *changed, p2pi_link_event what)
 {
     for (size_t i = 0; i < changed->count; i++) {
         sim_link *other = &self->link[changed->peers[i]];
@@ -324,7 +323,7 @@ p2pi_sim_join(p2pi_sim *self, uint32_t node, size_t count, const uint32_t *peers
     link->peers = peers;
     link->client = *client;
     link->present = 1;
-    tell_neighbours(self, link, P2PI_LINK_UP);
+    notify_neighbours(self, link, P2PI_LINK_UP);
     return &link->base;
 }
 
@@ -338,7 +337,7 @@ void
 p2pi_sim_leave(p2pi_sim *self, uint32_t node)
 {
     self->link[node].present = 0;
-    tell_neighbours(self, &self->link[node], P2PI_LINK_DOWN);
+    notify_neighbours(self, &self->link[node], P2PI_LINK_DOWN);
 }
 
 void
@@ -407,7 +406,7 @@ p2pi_sim_next(p2pi_sim *self, uint32_t *node)
     if (!link->present || link->client.arrived == NULL)
         release_packet(NULL, e.packet);
     else if (e.packet != NULL) {
-        self->answering = e.sender;
+        self->reply_to = e.sender;
         link->client.arrived(link->client.user, e.sender, e.packet);
     }
     return e.reason;

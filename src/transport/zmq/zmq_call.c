@@ -10,7 +10,7 @@
 
 enum { AGAIN = 1000 /* milliseconds after which a reply counts as lost */ };
 
-/* Nothing is queued for a node that is not there. */
+/* No message is queued without a connection. */
 static int
 prepare(void *socket, const char *key, const p2p_identity *identity)
 {
@@ -21,7 +21,7 @@ prepare(void *socket, const char *key, const p2p_identity *identity)
 }
 
 static p2p_status
-exchange(void *socket, const char *endpoint, const uint8_t *message, size_t size, double seconds, uint8_t **answer,
+exchange(void *socket, const char *endpoint, const uint8_t *message, size_t size, double seconds, uint8_t **reply,
          size_t *len)
 {
     const double until = p2pi_clock() + seconds;
@@ -35,24 +35,24 @@ exchange(void *socket, const char *endpoint, const uint8_t *message, size_t size
                             endpoint, p2p_quantity_format(P2P_TIME, seconds).s);
         }
     *len = zmq_msg_size(&got);
-    if ((*answer = calloc(*len + 1, 1)) != NULL)
-        memcpy(*answer, zmq_msg_data(&got), *len);
+    if ((*reply = calloc(*len + 1, 1)) != NULL)
+        memcpy(*reply, zmq_msg_data(&got), *len);
     zmq_msg_close(&got);
-    return *answer != NULL ? P2P_OK : p2pi_fail_memory("answer", *len);
+    return *reply != NULL ? P2P_OK : p2pi_fail_memory("reply", *len);
 }
 
 p2p_status
 p2pi_zmq_call(const char *endpoint, const char *key, const p2p_identity *identity, const uint8_t *message,
-              size_t size, double seconds, uint8_t **answer, size_t *len)
+              size_t size, double seconds, uint8_t **reply, size_t *len)
 {
     void *context = zmq_ctx_new(), *socket = context != NULL ? zmq_socket(context, ZMQ_DEALER) : NULL;
     p2p_status st = key != NULL ? p2pi_zmq_check_identity(identity) : P2P_OK;
 
-    *answer = NULL;
+    *reply = NULL;
     if (st == P2P_OK && (socket == NULL || !prepare(socket, key, identity) || zmq_connect(socket, endpoint) != 0))
         st = p2p_fail(P2P_EIO, "%s: cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
     if (st == P2P_OK)
-        st = exchange(socket, endpoint, message, size, seconds, answer, len);
+        st = exchange(socket, endpoint, message, size, seconds, reply, len);
     if (socket != NULL)
         zmq_close(socket);
     if (context != NULL)

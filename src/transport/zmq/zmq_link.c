@@ -33,9 +33,9 @@ typedef struct {
     int has_new_keys;
     int polls;             /* messages also arrive at the DEALERs, as they do behind NAT */
     zmq_pollitem_t *items; /* the DEALERs, then the ROUTER */
-    zmq_msg_t origin;      /* routing id of the message being handed over */
+    zmq_msg_t origin;      /* routing id of the current message */
     int has_origin;
-    p2pi_zmq_peer *asker; /* whose DEALER has received the message being handed over */
+    p2pi_zmq_peer *origin_peer; /* the peer whose DEALER has received the current message */
     p2pi_zmq_spares spares;
     p2pi_link_client client;
     p2pi_zmq_peer peers[];
@@ -64,12 +64,12 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
 }
 
 static int
-answer_packet(p2pi_link *link, p2pi_packet *packet)
+send_reply(p2pi_link *link, p2pi_packet *packet)
 {
     zmq_link *self = (zmq_link *)link;
 
-    if (self->asker != NULL)
-        return p2pi_zmq_peer_send(self->asker, self->router, (p2pi_zmq_packet *)packet);
+    if (self->origin_peer != NULL)
+        return p2pi_zmq_peer_send(self->origin_peer, self->router, (p2pi_zmq_packet *)packet);
     return self->has_origin && p2pi_zmq_share(self->router, &self->origin, ZMQ_SNDMORE) &&
            p2pi_zmq_share(self->router, &((p2pi_zmq_packet *)packet)->message, 0);
 }
@@ -84,9 +84,9 @@ find_origin(p2pi_link *link)
     return self->has_origin ? zmq_msg_get(&self->origin, ZMQ_SRCFD) : -1;
 }
 
-/* The descriptor may belong to a newer connection by now. A neighbour that is cut by mistake connects again. */
+/* The descriptor may belong to a newer connection by now. A neighbour that is disconnected by mistake connects again. */
 static void
-cut_origin(p2pi_link *link)
+disconnect_origin(p2pi_link *link)
 {
     p2pi_accepted connection;
 
@@ -94,16 +94,15 @@ cut_origin(p2pi_link *link)
         p2pi_accepted_close(&connection);
 }
 
-static const p2pi_link_vt link_vt = {
-    make_packet, release_packet, send_packet, answer_packet, find_origin, cut_origin
-};
+static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet,
+                                      send_reply,  find_origin,    disconnect_origin };
 
 /* ---- receiving */
 
 static void
 note_connection(zmq_link *self, size_t neighbour)
 {
-    if (p2pi_zmq_peer_heard(&self->peers[neighbour], &self->origin))
+    if (p2pi_zmq_peer_received(&self->peers[neighbour], &self->origin))
         self->client.changed(self->client.user, neighbour, P2PI_LINK_UP);
 }
 
@@ -150,7 +149,7 @@ receive_at_router(zmq_link *self, int milliseconds)
         if (p2pi_zmq_packet_complete(&self->spares, packet, self->router, self->bound) && accepted)
             self->client.arrived(self->client.user, sender, &packet->base);
         else {
-            cut_origin(link);
+            disconnect_origin(link);
             release_packet(link, &packet->base);
         }
         self->has_origin = 0;
@@ -168,12 +167,12 @@ receive_at_dealer(zmq_link *self, p2pi_zmq_peer *peer)
     if (packet == NULL)
         return 0;
     self->polls = 1;
-    self->asker = peer;
+    self->origin_peer = peer;
     if (p2pi_zmq_packet_complete(&self->spares, packet, peer->dealer, self->bound))
         self->client.arrived(self->client.user, peer->rank, &packet->base);
     else
         p2pi_zmq_packet_release(&self->spares, packet);
-    self->asker = NULL;
+    self->origin_peer = NULL;
     return 1;
 }
 
@@ -263,7 +262,7 @@ p2pi_zmq_attend(p2pi_link *link)
         attend_peer(self, i);
         receive_at_dealer(self, &self->peers[i]);
     }
-    while (self->zap != NULL && p2pi_zap_turned_away(self->zap, line, sizeof line))
+    while (self->zap != NULL && p2pi_zap_next_refusal(self->zap, line, sizeof line))
         self->client.noticed(self->client.user, line);
 }
 

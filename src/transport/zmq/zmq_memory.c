@@ -9,9 +9,9 @@ enum {
     LONG = 1 << 15,        /* bytes from which the memory of a frame is reused */
     ANCHOR_MOST = 1 << 23, /* bytes; a longer frame would waste too much memory as an anchor */
     RARE = 1 << 23,        /* bytes from which a buffer is kept only if its length has occurred before */
-    RARE_USES = 2,  /* these uses of such a length do not count: a node receives the first model and forwards it */
-    HEAP_BITS = 26, /* the heaps of a thread in glibc have 64 MiB, and are aligned to this size */
-    PATIENCE = 32   /* demands for each buffer of the list, after which an unused one is freed */
+    RARE_USES = 2,    /* these uses of such a length do not count: a node receives the first model and forwards it */
+    HEAP_BITS = 26,   /* the heaps of a thread in glibc have 64 MiB, and are aligned to this size */
+    IDLE_DEMANDS = 32 /* demands for each buffer of the list, after which an unused one is freed */
 };
 
 typedef struct p2pi_zmq_buffer {
@@ -69,14 +69,14 @@ remove_longer(p2pi_zmq_memory *self, size_t len)
             link = &b->next;
 }
 
-/* Takes the shortest free buffer that fits. Buffers of rare messages are freed on the way. */
+/* Takes the shortest free buffer that fits. It also frees buffers that were not used for a long time. */
 static buffer *
 find_buffer(p2pi_zmq_memory *self, size_t len)
 {
     buffer *best = NULL;
 
     for (buffer **link = &self->buffers, *b; (b = *link) != NULL;) {
-        if (self->demands - b->used > PATIENCE * self->count) {
+        if (self->demands - b->used > IDLE_DEMANDS * self->count) {
             remove_buffer(self, link);
             continue;
         }

@@ -43,7 +43,7 @@ p2pi_zmq_peer_send(p2pi_zmq_peer *self, void *router, p2pi_zmq_packet *packet)
 
 /* A change of the connection can reorder messages, so the DEALER gets some time to connect. */
 int
-p2pi_zmq_peer_heard(p2pi_zmq_peer *self, zmq_msg_t *id)
+p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id)
 {
     const size_t len = zmq_msg_size(id);
 

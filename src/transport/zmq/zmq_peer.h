@@ -38,7 +38,7 @@ void p2pi_zmq_peer_close(p2pi_zmq_peer *self);
 /** Send without waiting. Returns 0 if there is no connection, or if its queue is full. */
 int p2pi_zmq_peer_send(p2pi_zmq_peer *self, void *router, p2pi_zmq_packet *packet);
 /** The ROUTER has received a message of the neighbour. Returns 1 if its connection replaces the DEALER from now on. */
-int p2pi_zmq_peer_heard(p2pi_zmq_peer *self, zmq_msg_t *id);
+int p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id);
 /** Get the next event of the DEALER. Returns 0 if there is none. */
 int p2pi_zmq_peer_event(p2pi_zmq_peer *self, p2pi_link_event *event);
 /** Connect again if ZeroMQ has given up and the pause is over. */

@@ -35,7 +35,7 @@ by_key(const void *a, const void *b)
 }
 
 int
-p2pi_zap_turned_away(p2pi_zap *self, char *line, size_t cap)
+p2pi_zap_next_refusal(p2pi_zap *self, char *line, size_t cap)
 {
     int found;
 
@@ -106,7 +106,7 @@ p2pi_zap_rank(p2pi_zap *self, const char *key)
 }
 
 static void
-answer(p2pi_zap *self, const request *r)
+authenticate(p2pi_zap *self, const request *r)
 {
     char key[41], user[64] = "";
     const uint32_t rank = p2pi_zap_rank(self, zmq_z85_encode(key, (const uint8_t *)r->part[CREDENTIAL], KEY));
@@ -130,7 +130,7 @@ run(void *argument)
 
     while ((got = receive(self->socket, &r)) >= 0) {
         if (got > 0)
-            answer(self, &r);
+            authenticate(self, &r);
         else
             reply(self->socket, &r, "500", "request not understood", "");
     }

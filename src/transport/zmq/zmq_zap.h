@@ -20,7 +20,7 @@ int p2pi_zap_has_removed(p2pi_zap *self);
 uint32_t p2pi_zap_rank(p2pi_zap *self, const char *key);
 
 /** Get the log line about the next refused stranger. Returns 0 if there is none. */
-int p2pi_zap_turned_away(p2pi_zap *self, char *line, size_t cap);
+int p2pi_zap_next_refusal(p2pi_zap *self, char *line, size_t cap);
 
 /** Ends the thread. Call zmq_ctx_shutdown first. */
 void p2pi_zap_stop(p2pi_zap **self);

@@ -1,4 +1,4 @@
-/* .npy files: what is written reads back, what NumPy writes is read, what is wrong is named. */
+/* .npy files: round trips, files of NumPy, and the messages about invalid files. */
 #include "runner.h"
 
 #include <p2popt/array.h>

@@ -78,8 +78,8 @@ START_TEST(a_full_disk_keeps_the_old_file)
 }
 END_TEST
 
-/* By the end errno is of something else. */
-START_TEST(a_disk_that_was_full_before_is_told)
+/* errno has changed between the failed write and the commit. */
+START_TEST(an_earlier_failed_write_is_reported)
 {
     p2pi_new_file f;
 
@@ -179,7 +179,7 @@ file_suite(void)
     tcase_add_test(tc, a_committed_file_has_its_bytes_and_mode);
     tcase_add_test(tc, an_abandoned_file_leaves_nothing);
     tcase_add_test(tc, a_full_disk_keeps_the_old_file);
-    tcase_add_test(tc, a_disk_that_was_full_before_is_told);
+    tcase_add_test(tc, an_earlier_failed_write_is_reported);
     tcase_add_test(tc, a_link_stays_a_link);
     tcase_add_test(tc, the_standard_output_is_added_to);
     tcase_add_loop_test(tc, a_device_is_written_and_stays, 0, 2);

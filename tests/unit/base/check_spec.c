@@ -1,4 +1,4 @@
-/* The spec-string parser: values, ranges, and messages that say what is allowed. */
+/* The spec-string parser: values, ranges, and messages that name the allowed values. */
 #include "base/spec.h"
 #include "runner.h"
 
@@ -84,7 +84,7 @@ START_TEST(counts_and_shares)
 }
 END_TEST
 
-START_TEST(errors_say_what_is_allowed)
+START_TEST(errors_name_the_allowed_values)
 {
     static const struct {
         const char *options, *message;
@@ -142,7 +142,7 @@ START_TEST(canonical_text_reads_back)
 }
 END_TEST
 
-/* Members take the parentheses off a text; what they then print must read back, too. */
+/* Members remove the parentheses of a text. Their canonical text must still read back. */
 START_TEST(commas_are_protected)
 {
     char text[256];
@@ -205,7 +205,7 @@ spec_suite(void)
     tcase_add_test(tc, values_are_parsed);
     tcase_add_test(tc, counts_and_shares);
     tcase_add_test(tc, automatic_steps_have_multiples);
-    tcase_add_loop_test(tc, errors_say_what_is_allowed, 0, 24);
+    tcase_add_loop_test(tc, errors_name_the_allowed_values, 0, 24);
     tcase_add_loop_test(tc, canonical_text_reads_back, 0, 6);
     tcase_add_test(tc, commas_are_protected);
     tcase_add_test(tc, unknown_names_list_the_known);

@@ -83,7 +83,7 @@ START_TEST(reductions)
 }
 END_TEST
 
-/* What the kernels must give to the last bit, whatever instructions they were compiled to. */
+/* The kernels must give these bits with every instruction set. */
 static double
 canonical(size_t dim, p2p_view x, p2p_view y, double (*term)(double, double))
 {
@@ -169,7 +169,7 @@ START_TEST(elementwise_results_are_exact)
 }
 END_TEST
 
-START_TEST(every_entry_is_looked_at)
+START_TEST(every_entry_is_read)
 {
     p2p_dtype type = _i % 2 ? P2P_F64 : P2P_F32;
     size_t dim = dims[_i / 2];
@@ -276,7 +276,7 @@ vector_suite(void)
     tcase_add_loop_test(tc, reductions, 0, 14);
     tcase_add_loop_test(tc, sums_are_canonical, 0, 14);
     tcase_add_loop_test(tc, elementwise_results_are_exact, 0, 14);
-    tcase_add_loop_test(tc, every_entry_is_looked_at, 0, 14);
+    tcase_add_loop_test(tc, every_entry_is_read, 0, 14);
     tcase_add_loop_test(tc, norms_of_extreme_vectors_do_not_overflow, 0, 4);
     tcase_add_loop_test(tc, the_first_nonfinite_entry_is_found, 0, 8);
     tcase_add_loop_test(tc, formulas_have_their_values_and_need_their_operands, 0, 2 * (P2P_MAP_SHIFT + 1));

@@ -10,7 +10,7 @@ enum { NODES = 3 };
 static p2pi_sim *sim;
 static p2pi_link *link_of[NODES];
 static const uint32_t peers[NODES][2] = { { 1, 2 }, { 0, 2 }, { 0, 1 } };
-static char story[1024];
+static char trace[1024];
 
 typedef struct {
     uint32_t node;
@@ -19,13 +19,13 @@ typedef struct {
 static listener listeners[NODES];
 
 static void
-tell(const char *format, ...)
+record(const char *format, ...)
 {
-    size_t used = strlen(story);
+    size_t used = strlen(trace);
     va_list args;
 
     va_start(args, format);
-    vsnprintf(story + used, sizeof story - used, format, args);
+    vsnprintf(trace + used, sizeof trace - used, format, args);
     va_end(args);
 }
 
@@ -34,9 +34,9 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
 {
     listener *l = user;
 
-    tell("%g: %u got %c of %u; ", p2pi_sim_now(sim), l->node, packet->bytes[0], sender);
+    record("%g: %u got %c of %u; ", p2pi_sim_now(sim), l->node, packet->bytes[0], sender);
     if (packet->bytes[0] == '?')
-        link_of[l->node]->vt->answer(link_of[l->node], packet);
+        link_of[l->node]->vt->reply(link_of[l->node], packet);
     if (l->kept != NULL)
         link_of[l->node]->vt->release(link_of[l->node], l->kept);
     l->kept = packet;
@@ -47,7 +47,7 @@ changed(void *user, size_t neighbour, p2pi_link_event event)
 {
     listener *l = user;
 
-    tell("%u sees %zu %s; ", l->node, neighbour, event == P2PI_LINK_UP ? "up" : "down");
+    record("%u sees %zu %s; ", l->node, neighbour, event == P2PI_LINK_UP ? "up" : "down");
 }
 
 static void
@@ -68,7 +68,7 @@ begin(double latency, double bandwidth)
     ck_ok(p2pi_sim_new(&sim, NODES, &links, 1));
     for (uint32_t i = 0; i < NODES; i++)
         join(i);
-    story[0] = '\0';
+    trace[0] = '\0';
 }
 
 static void
@@ -92,9 +92,9 @@ send(uint32_t node, char c, size_t len, int to_first, int to_second)
     ck_assert_ptr_nonnull(packet);
     memset(packet->bytes, c, len);
     if (to_first && !l->vt->send(l, 0, packet))
-        tell("no way; ");
+        record("not sent; ");
     if (to_second && !l->vt->send(l, 1, packet))
-        tell("no way; ");
+        record("not sent; ");
     l->vt->release(l, packet);
 }
 
@@ -106,7 +106,7 @@ run(void)
 
     while ((what = p2pi_sim_next(sim, &node)) != P2PI_SIM_OVER)
         if (what >= P2PI_SIM_WAKE)
-            tell("%g: %u wakes by %d; ", p2pi_sim_now(sim), node, what);
+            record("%g: %u wakes by %d; ", p2pi_sim_now(sim), node, what);
 }
 
 START_TEST(an_ideal_network_keeps_order)
@@ -115,7 +115,7 @@ START_TEST(an_ideal_network_keeps_order)
     send(0, 'a', 10, 1, 1);
     send(1, 'b', 10, 1, 0);
     run();
-    ck_assert_str_eq(story, "0: 1 got a of 0; 0: 2 got a of 0; 0: 0 got b of 1; ");
+    ck_assert_str_eq(trace, "0: 1 got a of 0; 0: 2 got a of 0; 0: 0 got b of 1; ");
     end();
 }
 END_TEST
@@ -136,7 +136,7 @@ START_TEST(latency_and_bandwidth_add_up)
     send(0, 'a', 20, 1, 1);
     send(0, 'b', 10, 1, 0);
     run();
-    ck_assert_str_eq(story, "3: 1 got a of 0; 3: 2 got a of 0; 4: 1 got b of 0; ");
+    ck_assert_str_eq(trace, "3: 1 got a of 0; 3: 2 got a of 0; 4: 1 got b of 0; ");
     end();
 }
 END_TEST
@@ -148,7 +148,7 @@ START_TEST(wakes_come_in_time)
     ck_ok(p2pi_sim_wake(sim, 1, P2PI_SIM_WAKE, 0.25));
     send(0, 'a', 1, 1, 0);
     run();
-    ck_assert_str_eq(story, "0.25: 1 wakes by 2; 0.5: 1 got a of 0; 2: 2 wakes by 3; ");
+    ck_assert_str_eq(trace, "0.25: 1 wakes by 2; 0.5: 1 got a of 0; 2: 2 wakes by 3; ");
     end();
 }
 END_TEST
@@ -180,7 +180,7 @@ START_TEST(the_queue_sorts)
 }
 END_TEST
 
-START_TEST(answers_go_back)
+START_TEST(replies_go_back)
 {
     begin(1, 0);
     send(0, '?', 1, 1, 0);
@@ -189,7 +189,7 @@ START_TEST(answers_go_back)
 
         p2pi_sim_next(sim, &node);
     }
-    ck_assert_str_eq(story, "1: 1 got ? of 0; 2: 0 got ? of 1; ");
+    ck_assert_str_eq(trace, "1: 1 got ? of 0; 2: 0 got ? of 1; ");
     end();
 }
 END_TEST
@@ -201,12 +201,12 @@ START_TEST(nodes_come_and_go)
     p2pi_sim_leave(sim, 2);
     send(0, 'b', 1, 0, 1);
     run();
-    ck_assert_str_eq(story, "0 sees 1 down; 1 sees 1 down; no way; ");
-    story[0] = '\0';
+    ck_assert_str_eq(trace, "0 sees 1 down; 1 sees 1 down; not sent; ");
+    trace[0] = '\0';
     join(2);
     send(0, 'c', 1, 0, 1);
     run();
-    ck_assert_str_eq(story, "0 sees 1 up; 1 sees 1 up; 2: 2 got c of 0; ");
+    ck_assert_str_eq(trace, "0 sees 1 up; 1 sees 1 up; 2: 2 got c of 0; ");
     end();
 }
 END_TEST
@@ -218,7 +218,7 @@ START_TEST(frozen_nodes_wait)
     ck_ok(p2pi_sim_wake(sim, 1, P2PI_SIM_WAKE, 3));
     send(0, 'a', 1, 1, 1);
     run();
-    ck_assert_str_eq(story, "1: 2 got a of 0; 7: 1 got a of 0; 7: 1 wakes by 2; ");
+    ck_assert_str_eq(trace, "1: 2 got a of 0; 7: 1 got a of 0; 7: 1 wakes by 2; ");
     end();
 }
 END_TEST
@@ -243,7 +243,7 @@ START_TEST(fate_changes_one_receivers_packet)
     p2pi_sim_set_fate(sim, NULL, NULL);
     send(2, 'b', 1, 1, 0);
     run();
-    ck_assert_str_eq(story, "1: 0 got b of 2; 5: 1 got z of 0; 5: 1 got z of 0; ");
+    ck_assert_str_eq(trace, "1: 0 got b of 2; 5: 1 got z of 0; 5: 1 got z of 0; ");
     end();
 }
 END_TEST
@@ -259,7 +259,7 @@ sim_network_suite(void)
     tcase_add_test(tc, latency_and_bandwidth_add_up);
     tcase_add_test(tc, wakes_come_in_time);
     tcase_add_test(tc, the_queue_sorts);
-    tcase_add_test(tc, answers_go_back);
+    tcase_add_test(tc, replies_go_back);
     tcase_add_test(tc, nodes_come_and_go);
     tcase_add_test(tc, frozen_nodes_wait);
     tcase_add_test(tc, fate_changes_one_receivers_packet);

@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include <zmq.h>
 
-enum { BOUND = 4096, PATIENCE = 2000 /* waits of 5 ms */ };
+enum { BOUND = 4096, MAX_WAITS = 2000 /* waits of 5 ms */ };
 
 typedef struct {
     p2pi_link *link;
@@ -27,7 +27,7 @@ typedef struct {
     size_t len;
     char notice[256];
     int origin;  /* descriptor of the connection of the last message */
-    int answers; /* answer what arrives */
+    int replies; /* reply to each message */
 } party;
 
 static party a, b;
@@ -55,8 +55,8 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
     p->len = packet->len;
     snprintf(p->text, sizeof p->text, "%.*s", (int)(packet->len < 60 ? packet->len : 60),
              (const char *)packet->bytes);
-    if (p->answers)
-        p->answers = p->link->vt->answer(p->link, packet) + 1;
+    if (p->replies)
+        p->replies = p->link->vt->reply(p->link, packet) + 1;
     p->link->vt->release(p->link, packet);
 }
 
@@ -83,7 +83,7 @@ noticed(void *user, const char *line)
     snprintf(p->notice, sizeof p->notice, "%s", line);
 }
 
-/* Whom it concerns was told before. */
+/* The events of the affected neighbours come before this call. */
 static void
 admitted(void *user)
 {
@@ -108,7 +108,7 @@ listen_on(party *p)
     ck_ok(p2p_identity_new(&p->identity));
 }
 
-/* Open p with one neighbour, number rank, that has the key and address of other; members: whom p lets in. */
+/* Open p with one neighbour, number rank, that has the key and address of other; p accepts the keys in members. */
 static p2p_status
 open_party(party *p, const party *other, uint32_t rank, int secure, const char *key, const p2pi_zmq_member *members)
 {
@@ -166,13 +166,13 @@ turn(void)
 
 #define wait_for(condition)                                                                                          \
     do {                                                                                                             \
-        for (int patience = 0; !(condition) && patience < PATIENCE; patience++)                                      \
+        for (int timeout = 0; !(condition) && timeout < MAX_WAITS; timeout++)                                        \
             turn();                                                                                                  \
         ck_assert_msg((condition), "waited in vain for %s", #condition);                                             \
     } while (0)
 
 static int
-say(party *p, const char *text, size_t len)
+send_text(party *p, const char *text, size_t len)
 {
     p2pi_packet *packet = p->link->vt->packet(p->link, len);
     int sent;
@@ -188,7 +188,7 @@ START_TEST(messages_pass)
 {
     open_both(_i);
     wait_for(a.up && b.up);
-    ck_assert_int_eq(say(&a, "hello", 100), 1);
+    ck_assert_int_eq(send_text(&a, "hello", 100), 1);
     wait_for(b.got == 1);
     ck_assert_uint_eq(b.len, 100);
     ck_assert_int_eq(strncmp(b.text, "hello ", 6), 0);
@@ -213,7 +213,7 @@ START_TEST(signals_lose_nothing)
     sigaction(SIGALRM, &interrupt, NULL);
     setitimer(ITIMER_REAL, &often, NULL);
     for (unsigned i = 0; i < 5000; i++) {
-        ck_assert_int_eq(say(&a, "hello", 80), 1);
+        ck_assert_int_eq(send_text(&a, "hello", 80), 1);
         while (b.got <= i)
             p2pi_zmq_receive(b.link, 5);
     }
@@ -222,20 +222,20 @@ START_TEST(signals_lose_nothing)
 }
 END_TEST
 
-START_TEST(answers_come_back)
+START_TEST(replies_come_back)
 {
     open_both(_i);
-    b.answers = 1;
+    b.replies = 1;
     wait_for(a.up);
-    ck_assert_int_eq(say(&a, "question", 80), 1);
+    ck_assert_int_eq(send_text(&a, "question", 80), 1);
     wait_for(a.got == 1);
     ck_assert_uint_eq(a.sender, 9);
-    ck_assert_int_eq(b.answers, 2);
+    ck_assert_int_eq(b.replies, 2);
     close_both();
 }
 END_TEST
 
-START_TEST(nothing_is_sent_into_the_void)
+START_TEST(a_send_without_a_connection_fails)
 {
     p2pi_zmq_member none[2];
 
@@ -244,12 +244,12 @@ START_TEST(nothing_is_sent_into_the_void)
     snprintf(b.endpoint, sizeof b.endpoint, "ipc:///nonexistent/socket");
     memset(none, 0, sizeof none);
     ck_ok(open_party(&a, &b, 9, 0, NULL, none));
-    ck_assert_int_eq(say(&a, "hello", 100), 0);
+    ck_assert_int_eq(send_text(&a, "hello", 100), 0);
     close_both();
 }
 END_TEST
 
-START_TEST(strangers_are_turned_away)
+START_TEST(strangers_are_refused)
 {
     p2pi_zmq_member members[2];
     p2p_identity other;
@@ -264,7 +264,7 @@ START_TEST(strangers_are_turned_away)
     wait_for(b.refused && a.noticed);
     ck_assert_ptr_nonnull(strstr(a.notice, b.identity.public_key));
     ck_assert_ptr_nonnull(strstr(a.notice, "a stranger at 127.1.0.0 was refused"));
-    ck_assert_int_eq(say(&b, "let me in", 100), 0);
+    ck_assert_int_eq(send_text(&b, "let me in", 100), 0);
     ck_assert_uint_eq(b.up, 0);
     ck_assert_uint_eq(a.got, 0);
     close_both();
@@ -283,15 +283,15 @@ START_TEST(members_change)
     a.due = 1;
     ck_ok(p2pi_zmq_admit(a.link, 1, members));
     wait_for(a.removed == 1);
-    ck_assert_int_eq(say(&a, "hello", 100), 0);
+    ck_assert_int_eq(send_text(&a, "hello", 100), 0);
     /* Its connection is older than the change, and is closed although it is silent. */
     wait_for(b.refused);
     ck_assert_uint_eq(a.got, 0);
-    /* With the same key it is the same node; with another, another is in its place. */
+    /* The same key means the same node. Another key means a new node with this rank. */
     a.up = b.up = 0;
     ck_ok(p2pi_zmq_admit(a.link, 2, members));
     wait_for(a.admitted == 2 && a.up && b.up);
-    ck_assert_int_eq(say(&b, "back again", 100), 1);
+    ck_assert_int_eq(send_text(&b, "back again", 100), 1);
     wait_for(a.got == 1);
     ck_assert_uint_eq(a.sender, 9);
     ck_ok(p2p_identity_new(&other));
@@ -364,15 +364,15 @@ START_TEST(refused_nodes_try_again)
 }
 END_TEST
 
-/* A message beyond the bound costs its sender the connection; it comes back by itself. */
+/* A message above the bound ends its connection. The sender connects again. */
 START_TEST(long_messages_do_not_pass)
 {
     open_both(_i);
     wait_for(a.up && b.up);
-    ck_assert_int_eq(say(&a, "flood", 100 * BOUND), 1);
+    ck_assert_int_eq(send_text(&a, "flood", 100 * BOUND), 1);
     wait_for(a.down && a.up == 2);
     ck_assert_uint_eq(b.got, 0);
-    ck_assert_int_eq(say(&a, "small again", BOUND - 64), 1);
+    ck_assert_int_eq(send_text(&a, "small again", BOUND - 64), 1);
     wait_for(b.got == 1);
     close_both();
 }
@@ -398,7 +398,7 @@ START_TEST(messages_of_several_frames_pass_up_to_the_bound)
         wait_for(b.got == k + 1);
         ck_assert(b.len == lengths[k] && b.digest == digest && b.sender == (_i ? 7 : P2PI_SENDER_UNKNOWN));
     }
-    ck_assert_int_eq(say(&a, "too long", bound + 1), 1);
+    ck_assert_int_eq(send_text(&a, "too long", bound + 1), 1);
     wait_for(a.down);
     ck_assert_uint_eq(b.got, 4);
     close_both();
@@ -470,19 +470,19 @@ START_TEST(strangers_cannot_announce_long_frames)
 {
     static const uint8_t hello[73] = { 0xff, [9] = 0x7f, 3, 0, 'C', 'U', 'R', 'V', 'E', [64] = 6, [70] = 0x05 };
     struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-    const struct timeval patience = { 10, 0 };
+    const struct timeval timeout = { 10, 0 };
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
-    char answer[64];
+    char reply[64];
     ssize_t len;
 
     bound = 8000000;
     open_both(1);
     at.sin_port = htons((uint16_t)atoi(strrchr(b.endpoint, ':') + 1));
-    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout), 0);
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&at, sizeof at), 0);
     ck_assert_int_eq(write(fd, hello, sizeof hello), sizeof hello);
     do
-        len = read(fd, answer, sizeof answer);
+        len = read(fd, reply, sizeof reply);
     while (len > 0);
     ck_assert(len == 0 || errno == ECONNRESET);
     close(fd);
@@ -498,12 +498,12 @@ START_TEST(connections_without_acknowledgements_are_made_again)
 
     open_both(1);
     wait_for(a.up && b.up);
-    ck_assert_int_eq(say(&a, "before", 100), 1);
+    ck_assert_int_eq(send_text(&a, "before", 100), 1);
     wait_for(b.got == 1);
     ck_assert_int_eq(setsockopt(b.origin, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter), 0);
-    ck_assert_int_eq(say(&a, "lost", 100), 1);
+    ck_assert_int_eq(send_text(&a, "lost", 100), 1);
     wait_for(a.down && a.up == 2);
-    ck_assert_int_eq(say(&a, "after", 5), 1);
+    ck_assert_int_eq(send_text(&a, "after", 5), 1);
     wait_for(b.got == 2);
     ck_assert_str_eq(b.text, "after");
     close_both();
@@ -523,14 +523,14 @@ START_TEST(bytes_that_are_no_zeromq_do_no_harm)
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&at, sizeof at), 0);
     memset(junk, 0xa5, sizeof junk);
     ck_assert_int_eq(write(fd, junk, sizeof junk), sizeof junk);
-    ck_assert_int_eq(say(&a, "still here", 100), 1);
+    ck_assert_int_eq(send_text(&a, "still here", 100), 1);
     wait_for(b.got == 1);
     close(fd);
     close_both();
 }
 END_TEST
 
-/* Where nobody is authenticated, anyone may send anything: it arrives as bytes, with no sender. */
+/* Without authentication, any message arrives as bytes, and has no sender. */
 START_TEST(odd_messages_arrive_as_bytes)
 {
     void *context = zmq_ctx_new(), *dealer = zmq_socket(context, ZMQ_DEALER);
@@ -676,7 +676,7 @@ START_TEST(many_addresses_do_not_keep_a_member_out)
 
     open_both(1);
     wait_for(a.up == 1);
-    ck_assert(say(&a, "first", 5));
+    ck_assert(send_text(&a, "first", 5));
     wait_for(b.got == 1);
     for (unsigned i = 0; i < 200; i++)
         fds[i] = stranger_from(i + 1);
@@ -721,7 +721,7 @@ START_TEST(the_connection_of_a_removed_member_is_closed)
     ck_ok(open_party(&b, &a, 8, 1, NULL, members));
     wait_for(a.up == 1);
     ck_ok(p2pi_zmq_admit(b.link, 1, members + 1));
-    ck_assert(!_i || say(&a, "status", 6));
+    ck_assert(!_i || send_text(&a, "status", 6));
     wait_for(a.down > 0 && a.refused > 0);
     ck_assert_uint_eq(b.got, 0);
     close_both();
@@ -741,17 +741,17 @@ START_TEST(a_node_behind_nat_receives_over_its_own_connection)
     ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
     ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
     wait_for(a.up == 1);
-    ck_assert(!say(&b, "early", 5) && say(&a, "hello", 5));
+    ck_assert(!send_text(&b, "early", 5) && send_text(&a, "hello", 5));
     wait_for(b.up == 1);
-    a.answers = 1;
-    ck_assert(say(&b, "long", bound));
+    a.replies = 1;
+    ck_assert(send_text(&b, "long", bound));
     wait_for(b.got == 2);
     ck_assert(a.sender == 9 && b.len == bound && b.digest == a.digest);
     close_both();
 }
 END_TEST
 
-START_TEST(addresses_in_use_are_told)
+START_TEST(an_address_in_use_is_reported)
 {
     p2pi_zmq_member members[2] = { { 7, NULL }, { 9, NULL } };
     party twin;
@@ -777,9 +777,9 @@ zmq_link_suite(void)
     /* Valgrind lets signals interrupt even what the kernel does not, and ZeroMQ relies on the kernel. */
     if (getenv("UNDER_VALGRIND") == NULL)
         tcase_add_test(tc, signals_lose_nothing);
-    tcase_add_loop_test(tc, answers_come_back, 0, 2);
-    tcase_add_test(tc, nothing_is_sent_into_the_void);
-    tcase_add_test(tc, strangers_are_turned_away);
+    tcase_add_loop_test(tc, replies_come_back, 0, 2);
+    tcase_add_test(tc, a_send_without_a_connection_fails);
+    tcase_add_test(tc, strangers_are_refused);
     tcase_add_test(tc, members_change);
     tcase_add_test(tc, impostors_are_noticed);
     tcase_add_test(tc, plain_clients_are_not_let_in);
@@ -801,7 +801,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, a_stranger_cannot_hold_more_than_a_handshake);
     tcase_add_loop_test(tc, the_connection_of_a_removed_member_is_closed, 0, 2);
     tcase_add_test(tc, a_node_behind_nat_receives_over_its_own_connection);
-    tcase_add_test(tc, addresses_in_use_are_told);
+    tcase_add_test(tc, an_address_in_use_is_reported);
     suite_add_tcase(suite, tc);
     return suite;
 }
