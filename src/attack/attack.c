@@ -17,7 +17,7 @@ typedef struct {
 typedef struct {
     p2p_entry entry;
     p2pi_tactic tactic;
-    size_t least_honest; /* number of honest vectors that the attack needs */
+    size_t min_honest; /* number of honest vectors that the attack needs */
     p2p_status (*apply)(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out);
 } attack_table;
 
@@ -350,9 +350,9 @@ p2pi_attack_destroy(p2pi_attack **self)
 p2p_status
 p2pi_attack_apply(const p2pi_attack *self, const p2pi_attack_scene *scene, p2p_vec out)
 {
-    if (scene->honest < self->table->least_honest)
+    if (scene->honest < self->table->min_honest)
         return p2p_fail(P2P_EINVAL, "attack \"%s\": needs %zu honest vectors, sees %zu", self->table->entry.name,
-                        self->table->least_honest, scene->honest);
+                        self->table->min_honest, scene->honest);
     return self->table->apply(&self->param, scene, out);
 }
 
@@ -373,7 +373,7 @@ p2pi_attack_sees(const p2pi_attack *self)
 {
     if (self->table->apply == dissensus)
         return P2PI_SEES_NEAR;
-    return self->table->least_honest > 0 ? P2PI_SEES_ALL : P2PI_SEES_NOTHING;
+    return self->table->min_honest > 0 ? P2PI_SEES_ALL : P2PI_SEES_NOTHING;
 }
 
 int

@@ -16,8 +16,8 @@ observe(void *user, const p2p_passing *what)
 
     if (self->board != NULL && !self->is_byzantine[self->rank])
         p2pi_board_post(self->board, what->node, hop_of(what->round, what->hop), what->kind, what->x);
-    else if (self->board == NULL && self->heard != NULL)
-        p2pi_board_post(self->heard, what->node, 0, what->kind, what->x);
+    else if (self->board == NULL && self->received != NULL)
+        p2pi_board_post(self->received, what->node, 0, what->kind, what->x);
 }
 
 static int
@@ -60,7 +60,7 @@ honest_vector(const p2pi_role *self, const p2p_passing *what, size_t node)
     const p2p_vec v = { entries + node * what->x.dim * p2p_dtype_size(what->x.type), what->x.dim, what->x.type };
     const int known = self->board != NULL
                           ? p2pi_board_read(self->board, node, hop_of(what->round, what->hop), what->kind, v)
-                          : p2pi_board_read(self->heard, node, 0, what->kind, v);
+                          : p2pi_board_read(self->received, node, 0, what->kind, v);
 
     return known && !self->is_byzantine[node] ? p2p_view_of(v) : (p2p_view){ 0 };
 }
@@ -140,5 +140,5 @@ p2pi_role_make_filter(p2pi_role *role, const p2p_topology *topology, uint64_t se
     role->filter.change = change;
     role->filter.flags =
         (p2pi_attack_divides(attack) ? P2P_FILTER_EACH : 0) | (p2pi_attack_sees(attack) ? P2P_FILTER_HEARS : 0);
-    return p2pi_attack_sees(attack) ? p2pi_board_new(&role->heard, role->nodes, 1) : P2P_OK;
+    return p2pi_attack_sees(attack) ? p2pi_board_new(&role->received, role->nodes, 1) : P2P_OK;
 }

@@ -106,7 +106,7 @@ p2pi_role_destroy(p2pi_role **self)
         return;
     p2pi_role_leave(*self);
     p2pi_attack_destroy(&(*self)->attack);
-    p2pi_board_destroy(&(*self)->heard);
+    p2pi_board_destroy(&(*self)->received);
     free((*self)->scene);
     free(*self);
     *self = NULL;

@@ -18,8 +18,8 @@ typedef struct {
     p2p_filter filter;
     const p2p_topology *topology;
     uint64_t seed;
-    p2pi_board *heard; /* without a board: the last vectors of the neighbours */
-    void *scene;       /* memory for the vectors that an attack reads */
+    p2pi_board *received; /* without a board: the last vectors of the neighbours */
+    void *scene;          /* memory for the vectors that an attack reads */
     size_t scene_bytes;
 
     unsigned char is_byzantine[]; /* for each node: 1 if it is Byzantine */

@@ -72,7 +72,7 @@ forge_link_state(const p2pi_forgery *self, size_t i, const p2pi_header *h)
             const p2pi_edge edge = { low, near.peers[k], UINT32_MAX, 0, 0 };
 
             if (edge.low < edge.high && edge.low != h->sender && edge.high != h->sender)
-                forge(self, i, *h, P2PI_EDGE, bytes, p2pi_edge_write(bytes, &edge));
+                forge(self, i, *h, P2PI_LINK_STATE, bytes, p2pi_edge_write(bytes, &edge));
         }
     }
 }
@@ -109,7 +109,7 @@ send_numbers(const p2pi_forgery *self, size_t i, const p2pi_header *h, const uin
     else
         p2pi_agree_read(payload, h->payload, &p.phase, &p.own);
     if (p.phase == 0)
-        p.most.values[0] = p.own.values[0] *= option(self, P2PI_TACTIC_SMOOTHNESS);
+        p.result.values[0] = p.own.values[0] *= option(self, P2PI_TACTIC_SMOOTHNESS);
     return forge(self, i, *h, h->kind, bytes,
                  h->kind == P2PI_PROPOSE ? p2pi_proposal_write(bytes, &p) : p2pi_agree_write(bytes, p.phase, &p.own));
 }

@@ -23,7 +23,7 @@ void p2pi_engine_destroy(p2pi_engine **self);
 
 /** Properties that never change. */
 typedef struct {
-    int meets;       /* the method has no common rounds (P2P_MEET) */
+    int pairwise;    /* the method has no common rounds (P2P_MEET) */
     int repeats;     /* every node computes the common model: after a change, all follow one (p2pi_engine_follow) */
     int ring;        /* the nodes add their messages around a ring */
     int centre;      /* this node is the centre of a star, and the other nodes depend on it */
@@ -45,7 +45,7 @@ typedef enum {
     P2PI_TASK_GRADIENT, /* compute the gradient at x into config.gradient, and report it by p2pi_engine_gradient */
     P2PI_TASK_SEND,     /* send `message` to all neighbours */
     P2PI_TASK_LISTEN,   /* receive `number` messages from each neighbour; repeated until p2pi_engine_close */
-    P2PI_TASK_MEET,     /* send `message` to one neighbour, and do not wait for the reply */
+    P2PI_TASK_PAIR,     /* send `message` to one neighbour, and do not wait for the reply */
     P2PI_TASK_TIME,     /* nothing can be done until p2pi_engine_ready */
     P2PI_TASK_NONE      /* the round is complete */
 } p2pi_task_kind;
@@ -112,17 +112,17 @@ p2p_status p2pi_engine_set(p2pi_engine *self, const char *option, const char *va
 /* ---- methods without common rounds. Call these between two rounds, or while a gradient is computed */
 
 /**
- * Process the request of a neighbour with vector y: x += d, with d = share (y - x) and 0 < share <= 1/2. `out` has
- * traits.longest bytes and receives d. P2P_EPROTO: the request is invalid, and nothing has changed.
+ * Process the request of a neighbour with vector y: x += d, with d = fraction (y - x) and 0 < fraction <= 1/2. `out`
+ * has traits.longest bytes and receives d. P2P_EPROTO: the request is invalid, and nothing has changed.
  */
-p2p_status p2pi_engine_meet(p2pi_engine *self, double share, const uint8_t *bytes, size_t size, uint8_t *out,
-                            size_t *len);
+p2p_status p2pi_engine_pair_reply(p2pi_engine *self, double fraction, const uint8_t *bytes, size_t size, uint8_t *out,
+                                  size_t *len);
 /** Process the reply d of a neighbour: x -= d. P2P_EPROTO as above. */
-p2p_status p2pi_engine_settle(p2pi_engine *self, const uint8_t *bytes, size_t size);
+p2p_status p2pi_engine_pair_finish(p2pi_engine *self, const uint8_t *bytes, size_t size);
 /** Write a request outside of a round to traits.longest bytes at `out`. P2P_EDIVERGED. */
-p2p_status p2pi_engine_ask(p2pi_engine *self, uint8_t *out, size_t *len);
+p2p_status p2pi_engine_pair_request(p2pi_engine *self, uint8_t *out, size_t *len);
 /** Returns ||d|| / ||x|| of the last request or reply. */
-double p2pi_engine_moved(const p2pi_engine *self);
+double p2pi_engine_pair_distance(const p2pi_engine *self);
 
 /* ---- edges and state */
 

@@ -164,7 +164,7 @@ describe_message(p2pi_engine *self, const p2pi_transfer *t, p2pi_task *task)
 {
     const p2pi_group *g = t->group;
 
-    task->kind = self->traits.meets ? P2PI_TASK_MEET : P2PI_TASK_SEND;
+    task->kind = self->traits.pairwise ? P2PI_TASK_PAIR : P2PI_TASK_SEND;
     task->number = self->at.handed++;
     task->message = t->message[g->degree];
     for (size_t j = 0; j < g->degree; j++) {
@@ -256,7 +256,7 @@ close_parts(p2pi_engine *self, size_t end)
 {
     const size_t first = self->at.closed;
 
-    for (size_t j = 0; self->at.handed > 0 && !self->traits.meets && j <= p2pi_first_part(self)->comm.group.degree;
+    for (size_t j = 0; self->at.handed > 0 && !self->traits.pairwise && j <= p2pi_first_part(self)->comm.group.degree;
          j++)
         note_heard(self, j, end);
     self->at.closed = end;
@@ -308,7 +308,7 @@ p2pi_engine_close(p2pi_engine *self)
 static p2p_status
 await_messages(p2pi_engine *self, p2pi_task *task)
 {
-    if (self->at.handed == 0 || self->traits.meets)
+    if (self->at.handed == 0 || self->traits.pairwise)
         return close_hop(self);
     task->kind = P2PI_TASK_LISTEN;
     task->number = self->at.handed;

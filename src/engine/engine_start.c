@@ -105,7 +105,7 @@ traits_of(const p2pi_parts *parts)
 {
     const p2pi_part *first = parts->at[0];
     const p2pi_group *g = &first->comm.group;
-    p2pi_engine_traits t = { .meets = (first->uses & P2PI_USES_PAIRWISE) != 0 };
+    p2pi_engine_traits t = { .pairwise = (first->uses & P2PI_USES_PAIRWISE) != 0 };
 
     t.ring = g->graph == P2PI_RING;
     t.common = first->comm.x->kind == P2PI_STATE_COMMON;
@@ -151,7 +151,7 @@ set_up(p2pi_engine *self, const p2pi_engine_config *config)
     if ((st = p2pi_arena_new(&self->arena)) != P2P_OK ||
         (st = p2pi_gradients_init(&self->gradients, config, self->arena)) != P2P_OK ||
         (st = take_start(self, config)) != P2P_OK || (st = start_parts(self, *config)) != P2P_OK ||
-        (self->traits.meets && (st = new_vector(self, &self->exchanged)) != P2P_OK) ||
+        (self->traits.pairwise && (st = new_vector(self, &self->exchanged)) != P2P_OK) ||
         (st = initialise(self)) != P2P_OK)
         return st;
     self->each = p2pi_arena_array(self->arena, p2pi_first_part(self)->comm.group.degree, sizeof *self->each);

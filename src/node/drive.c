@@ -15,11 +15,11 @@
 #include <stdlib.h>
 
 enum {
-    WAIT_OPENING = 10,       /* milliseconds between looks at connections while they come up */
-    WAIT_OPENING_MOST = 200, /* this time grows, because many nodes may start on one machine */
+    WAIT_OPENING = 10,      /* milliseconds between looks at connections while they come up */
+    WAIT_OPENING_MAX = 200, /* this time grows, because many nodes may start on one machine */
     WAIT_RUNNING = 50,
-    HELPED_LEAST = 1 << 18, /* bytes of the longest message from which a link has several I/O threads */
-    AT_ONCE = 64            /* messages that an asynchronous machine is handed between two steps */
+    HELPED_MIN = 1 << 18, /* bytes of the longest message from which a link has several I/O threads */
+    AT_ONCE = 64          /* messages that an asynchronous machine is handed between two steps */
 };
 
 p2p_status
@@ -81,7 +81,7 @@ count_helpers(const p2pi_driver *self, const p2p_node_config *config, size_t deg
 {
     const size_t threads = p2pi_swarm_threads(config->swarm, config->rank, config->threads);
 
-    return self->limits.longest < HELPED_LEAST || degree == 0 ? 0 : (threads < 2 * degree ? threads : 2 * degree) - 1;
+    return self->limits.longest < HELPED_MIN || degree == 0 ? 0 : (threads < 2 * degree ? threads : 2 * degree) - 1;
 }
 
 p2p_status
@@ -141,14 +141,14 @@ p2pi_drive_join(p2pi_driver *self, const p2p_node_config *config, p2pi_sim *netw
 
 /* Milliseconds until the machine must be stepped again if no message arrives. age: seconds since its start. */
 static int
-patience(const p2pi_machine *machine, double age)
+milliseconds_to_wait(const p2pi_machine *machine, double age)
 {
     const p2pi_machine_state state = p2pi_machine_look(machine);
     double left;
 
     if (!state.started)
-        return (int)fmin(WAIT_OPENING + 500 * age, WAIT_OPENING_MOST);
-    if (state.watches)
+        return (int)fmin(WAIT_OPENING + 500 * age, WAIT_OPENING_MAX);
+    if (state.awaits_filter)
         return 1;
     if (!state.listens)
         return WAIT_RUNNING;
@@ -173,9 +173,9 @@ obey_requests(p2pi_driver *self, double now)
 
 /* Pass on the received messages. An asynchronous machine gets several messages between two steps. */
 static int
-receive(p2pi_driver *self, int most)
+receive(p2pi_driver *self, int max_wait)
 {
-    const int got = p2pi_zmq_receive(self->link, most);
+    const int got = p2pi_zmq_receive(self->link, max_wait);
 
     for (int i = 0; got && p2pi_machine_look(self->machine).listens && i < AT_ONCE; i++)
         if (!p2pi_zmq_receive(self->link, 0))
@@ -241,7 +241,7 @@ step_simulated(p2pi_driver *self, double now)
 }
 
 p2p_event_kind
-p2pi_drive_step(p2pi_driver *self, int most, int *due)
+p2pi_drive_step(p2pi_driver *self, int max_wait, int *due)
 {
     const p2pi_sim *network = self->simulated.network;
     const double now = network != NULL ? p2pi_sim_now(network) : p2pi_clock();
@@ -254,9 +254,9 @@ p2pi_drive_step(p2pi_driver *self, int most, int *due)
         return step_simulated(self, now);
     if ((worked = p2pi_machine_ready(self->machine)) && compute(self, now))
         return P2P_EVENT_GRADIENT;
-    *due = patience(self->machine, now - self->started);
+    *due = milliseconds_to_wait(self->machine, now - self->started);
     if (!worked || p2pi_machine_look(self->machine).listens) {
-        got = receive(self, worked ? 0 : most < *due ? most : *due);
+        got = receive(self, worked ? 0 : max_wait < *due ? max_wait : *due);
         attend(self, got);
     }
     return outcome(self, worked || got);

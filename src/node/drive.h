@@ -39,10 +39,10 @@ p2p_status p2pi_drive_join(p2pi_driver *self, const p2p_node_config *config, p2p
 /**
  * Do the next piece of work, at most one stage.
  *
- * @param most  maximum milliseconds to wait for a message if there is no work.
- * @param due   set to the milliseconds after which the machine must be stepped again if no message arrives.
+ * @param max_wait  maximum milliseconds to wait for a message if there is no work.
+ * @param due       set to the milliseconds after which the machine must be stepped again if no message arrives.
  */
-p2p_event_kind p2pi_drive_step(p2pi_driver *self, int most, int *due);
+p2p_event_kind p2pi_drive_step(p2pi_driver *self, int max_wait, int *due);
 
 /** Drive the machine to its end. Requests to stop take effect within about 50 ms. */
 void p2pi_drive(p2pi_driver *self);

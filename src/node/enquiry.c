@@ -28,22 +28,22 @@ find_endpoint(const p2p_swarm *swarm, const char *endpoint, size_t *rank)
 
 /* Move the text of the reply to the start of its buffer. */
 static p2p_status
-read_account(const char *endpoint, uint8_t *answer, size_t len)
+read_health(const char *endpoint, uint8_t *reply, size_t len)
 {
     p2pi_header h;
-    p2p_status st = p2pi_header_read(&h, answer, len);
+    p2p_status st = p2pi_header_read(&h, reply, len);
 
-    if (st == P2P_OK && h.kind != P2PI_ACCOUNT)
-        return p2p_fail(P2P_EPROTO, "%s: it answers by a message of kind %s", endpoint, p2pi_kind_name(h.kind));
+    if (st == P2P_OK && h.kind != P2PI_HEALTH)
+        return p2p_fail(P2P_EPROTO, "%s: it replies with a message of kind %s", endpoint, p2pi_kind_name(h.kind));
     if (st == P2P_OK)
-        memmove(answer, answer + P2PI_HEADER_BYTES, h.payload + 1);
+        memmove(reply, reply + P2PI_HEADER_BYTES, h.payload + 1);
     return st;
 }
 
 static p2p_status
 name_sender(p2pi_header *h, const p2p_swarm *swarm, const p2p_identity *identity, size_t receiver)
 {
-    const int stops = (h->flags & P2PI_FLAG_ASKED) != 0, secure = swarm->values.security == P2PI_SECURITY_CURVE;
+    const int stops = (h->flags & P2PI_FLAG_STOP) != 0, secure = swarm->values.security == P2PI_SECURITY_CURVE;
     size_t sender = stops ? receiver : P2PI_SENDER_UNKNOWN;
     p2p_status st;
 
@@ -64,7 +64,7 @@ enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoi
 {
     P2PI_NO_CANCEL;
     p2pi_header h = { .kind = P2PI_ENQUIRY, .flags = flags };
-    uint8_t question[P2PI_HEADER_BYTES], *answer;
+    uint8_t request[P2PI_HEADER_BYTES], *reply;
     const int secure = swarm->values.security == P2PI_SECURITY_CURVE;
     size_t rank = 0, len;
     p2p_status st;
@@ -75,13 +75,13 @@ enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoi
     if ((st = find_endpoint(swarm, endpoint, &rank)) != P2P_OK ||
         (st = name_sender(&h, swarm, identity, rank)) != P2P_OK)
         return st;
-    p2pi_header_write(&h, question);
-    st = p2pi_zmq_call(endpoint, secure ? p2p_swarm_public_key(swarm, rank) : NULL, identity, question,
-                       sizeof question, seconds, &answer, &len);
-    if (st == P2P_OK && (st = read_account(endpoint, answer, len)) == P2P_OK)
-        *text = (char *)answer;
+    p2pi_header_write(&h, request);
+    st = p2pi_zmq_call(endpoint, secure ? p2p_swarm_public_key(swarm, rank) : NULL, identity, request, sizeof request,
+                       seconds, &reply, &len);
+    if (st == P2P_OK && (st = read_health(endpoint, reply, len)) == P2P_OK)
+        *text = (char *)reply;
     else
-        free(answer);
+        free(reply);
     return st;
 }
 
@@ -101,7 +101,7 @@ p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char 
 
     if (swarm == NULL || endpoint == NULL)
         return p2pi_fail_null(__func__);
-    st = enquire(swarm, identity, endpoint, seconds, P2PI_FLAG_ASKED, &text);
+    st = enquire(swarm, identity, endpoint, seconds, P2PI_FLAG_STOP, &text);
     free(text);
     return st;
 }

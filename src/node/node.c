@@ -103,7 +103,7 @@ set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network)
 
     *self = (p2p_node){ .swarm = config->swarm,
                         .rank = config->rank,
-                        .news = -1,
+                        .event_fd = -1,
                         .snapshot.lock = PTHREAD_MUTEX_INITIALIZER,
                         .driver = { .stop = &self->stop, .leave = &self->leave } };
     if ((st = p2pi_turns_new(&self->turns)) != P2P_OK || (st = make_machine(self, *config)) != P2P_OK ||
@@ -201,8 +201,8 @@ p2p_node_destroy(p2p_node **node)
     p2pi_zmq_close(&self->driver.link);
     p2pi_own_loop_clear(&self->own);
     p2p_swarm_destroy(&self->own_swarm);
-    if (self->news >= 0)
-        close(self->news);
+    if (self->event_fd >= 0)
+        close(self->event_fd);
     free(self->snapshot.copy);
     free(self);
     *node = NULL;

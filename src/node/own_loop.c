@@ -79,7 +79,7 @@ p2pi_own_loop_clear(p2pi_own_loop *self)
 }
 
 p2p_view
-p2pi_own_loop_ask(p2pi_own_loop *self)
+p2pi_own_loop_give_point(p2pi_own_loop *self)
 {
     p2p_vec_copy(self->x, p2p_view_of(self->point));
     memset(self->awaited, 1, self->layer_count);

@@ -22,7 +22,7 @@ p2p_status p2pi_own_loop_init(p2pi_own_loop *self, const p2p_own_loop *given);
 void p2pi_own_loop_clear(p2pi_own_loop *self);
 
 /** Give the point to the program, and return it. */
-p2p_view p2pi_own_loop_ask(p2pi_own_loop *self);
+p2p_view p2pi_own_loop_give_point(p2pi_own_loop *self);
 /** Returns 1 if the program has got a point, and has reported no layer. */
 int p2pi_own_loop_awaits_all(const p2pi_own_loop *self);
 /** Returns 1 if the program has reported some layers of a gradient, but not all. */

@@ -12,9 +12,9 @@
 #include <p2popt/units.h>
 #include <stdio.h>
 
-/* Do one piece of work within a turn. `most` and `due` are as in p2pi_drive_step. */
+/* Do one piece of work within a turn. `max_wait` and `due` are as in p2pi_drive_step. */
 static p2p_event_kind
-work(p2p_node *self, int most, int *due)
+work(p2p_node *self, int max_wait, int *due)
 {
     P2PI_FLUSHED;
     p2pi_machine *machine = self->driver.machine;
@@ -26,11 +26,11 @@ work(p2p_node *self, int most, int *due)
         p2pi_machine_abandon(machine, p2p_fail(P2P_EUSER, "a callback has thrown an exception or ended its thread"));
     p2pi_snapshot_reclaim(&self->snapshot);
     self->working = 1;
-    kind = p2pi_drive_step(&self->driver, most, due);
+    kind = p2pi_drive_step(&self->driver, max_wait, due);
     self->working = 0;
     self->ended = kind == P2P_EVENT_END;
     if (kind != P2P_EVENT_MORE && kind != P2P_EVENT_WAIT)
-        self->untold |= 1u << kind;
+        self->pending |= 1u << kind;
     if (kind == P2P_EVENT_ROUND || kind == P2P_EVENT_END)
         p2pi_snapshot_lend(&self->snapshot, p2pi_machine_solution(machine), p2pi_machine_look(machine).round);
     return kind;
@@ -41,19 +41,19 @@ work_in_background(void *node)
 {
     p2p_node *self = node;
     P2PI_TURN(self->turns);
-    const unsigned before = self->untold;
+    const unsigned before = self->pending;
     int due = 0;
     const p2p_event_kind kind = work(self, 0, &due);
 
-    if (self->untold != before)
-        p2pi_os_event_set(self->news);
+    if (self->pending != before)
+        p2pi_os_event_set(self->event_fd);
     return kind == P2P_EVENT_END ? -1 : kind == P2P_EVENT_WAIT ? due : 0;
 }
 
 p2p_status
 p2pi_stepping_background(p2p_node *self)
 {
-    if ((self->news = p2pi_os_event()) < 0)
+    if ((self->event_fd = p2pi_os_event()) < 0)
         return p2p_fail(P2P_EIO, "background thread: no file descriptor");
     return p2pi_turns_background(self->turns, work_in_background, self, p2pi_zmq_fd(self->driver.link));
 }
@@ -78,7 +78,7 @@ is_simulated(const p2p_node *self)
 
 /* A node that leaves within a gradient may have applied some of its layers. The program then keeps its x. */
 static void
-tell_end(p2p_node *self, p2p_event *event)
+report_end(p2p_node *self, p2p_event *event)
 {
     const p2pi_machine_state state = p2pi_machine_look(self->driver.machine);
 
@@ -86,39 +86,39 @@ tell_end(p2p_node *self, p2p_event *event)
     event->end = state.end;
     event->error.status = state.status;
     snprintf(event->error.text, sizeof event->error.text, "%s", state.message);
-    if (self->untold != 0 && self->own.problem != NULL && event->x.data != NULL && event->end != P2P_END_FAILED &&
+    if (self->pending != 0 && self->own.problem != NULL && event->x.data != NULL && event->end != P2P_END_FAILED &&
         !(event->end == P2P_END_LEFT && p2pi_own_loop_is_partial(&self->own)))
         p2p_vec_copy(self->own.x, event->x);
-    self->untold = 0;
+    self->pending = 0;
 }
 
 static void
-tell_gradient(p2p_node *self, p2p_event *event)
+report_gradient(p2p_node *self, p2p_event *event)
 {
     event->kind = P2P_EVENT_GRADIENT;
-    event->x = p2pi_own_loop_ask(&self->own);
+    event->x = p2pi_own_loop_give_point(&self->own);
     event->draw = self->driver.draw;
 }
 
 /* Events of the background thread and of p2p_node_layer come before new work. */
 static void
-advance(p2p_node *self, int most, p2p_event *event)
+advance(p2p_node *self, int max_wait, p2p_event *event)
 {
     P2PI_TURN(self->turns);
 
-    if (self->untold == 0)
-        event->kind = work(self, most, &event->wait);
+    if (self->pending == 0)
+        event->kind = work(self, max_wait, &event->wait);
     event->round = p2pi_machine_look(self->driver.machine).round;
     event->x = p2pi_machine_solution(self->driver.machine);
-    if (self->news >= 0 && !self->ended)
+    if (self->event_fd >= 0 && !self->ended)
         event->x.data = NULL;
-    if (self->untold & (1u << P2P_EVENT_ROUND))
+    if (self->pending & (1u << P2P_EVENT_ROUND))
         event->kind = P2P_EVENT_ROUND;
     else if (self->ended)
-        tell_end(self, event);
-    else if (self->untold != 0)
-        tell_gradient(self, event);
-    self->untold &= ~(1u << event->kind);
+        report_end(self, event);
+    else if (self->pending != 0)
+        report_gradient(self, event);
+    self->pending &= ~(1u << event->kind);
 }
 
 /* Run until the node needs a gradient or ends. A thread can be cancelled only between two turns. */
@@ -158,11 +158,11 @@ check_call(p2p_node *self, p2p_event *event, const char *function)
 }
 
 static p2p_status
-check_seconds(double seconds, double most, const char *function)
+check_seconds(double seconds, double maximum, const char *function)
 {
-    if (seconds >= 0 && seconds <= most)
+    if (seconds >= 0 && seconds <= maximum)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "%s: %g seconds: expected 0 to %g", function, seconds, most);
+    return p2p_fail(P2P_EINVAL, "%s: %g seconds: expected 0 to %g", function, seconds, maximum);
 }
 
 p2p_status
@@ -174,18 +174,18 @@ p2p_node_step(p2p_node *self, p2p_event *event)
     if (st != P2P_OK)
         return st;
     P2PI_FOREGROUND(self->turns);
-    if (self->news >= 0)
-        p2pi_os_event_clear(self->news);
+    if (self->event_fd >= 0)
+        p2pi_os_event_clear(self->event_fd);
     advance(self, 0, &now);
     return p2pi_sized_write("p2p_event", event, &now, sizeof now);
 }
 
 static int
-has_told_end(p2p_node *self)
+has_reported_end(p2p_node *self)
 {
     P2PI_TURN(self->turns);
 
-    return self->ended && self->untold == 0;
+    return self->ended && self->pending == 0;
 }
 
 int
@@ -194,9 +194,9 @@ p2p_node_fd(p2p_node *self)
     if (self == NULL)
         return -1;
     P2PI_TURN(self->turns);
-    if (has_told_end(self) || self->driver.link == NULL)
+    if (has_reported_end(self) || self->driver.link == NULL)
         return -1;
-    return self->news >= 0 ? self->news : p2pi_zmq_fd(self->driver.link);
+    return self->event_fd >= 0 ? self->event_fd : p2pi_zmq_fd(self->driver.link);
 }
 
 p2p_status
@@ -209,7 +209,7 @@ p2p_node_run(p2p_node *self)
         return st;
     if (self->own.problem != NULL)
         return p2p_fail(P2P_EINVAL, "the node needs gradients from the program: use p2p_node_next");
-    if (has_told_end(self))
+    if (has_reported_end(self))
         return p2p_fail(P2P_EINVAL, "node: it has run already");
     st = advance_for(self, INFINITY, &event);
     P2PI_TURN(self->turns);
@@ -234,10 +234,10 @@ p2p_node_layer(p2p_node *self, size_t layer)
     if (st != P2P_OK || (st = take_layer(self, layer)) != P2P_OK)
         return st;
     P2PI_FOREGROUND(self->turns);
-    if (self->news < 0) {
+    if (self->event_fd < 0) {
         P2PI_TURN(self->turns);
 
-        if (self->untold == 0)
+        if (self->pending == 0)
             work(self, 0, &due);
     }
     return P2P_OK;
@@ -251,7 +251,7 @@ p2p_node_next(p2p_node *self, double seconds, p2p_event *event)
 
     if (st == P2P_OK)
         st = check_seconds(seconds, INFINITY, __func__);
-    if (st == P2P_OK && event == NULL && has_told_end(self))
+    if (st == P2P_OK && event == NULL && has_reported_end(self))
         st = p2p_fail(P2P_EINVAL, "%s: the run has ended, so the node takes no more gradients", __func__);
     if (st != P2P_OK || (st = take_layer(self, P2P_ALL_LAYERS)) != P2P_OK)
         return st;
@@ -324,7 +324,7 @@ p2p_node_disconnect(p2p_node *self, double seconds)
     P2PI_TURN(self->turns);
     p2pi_machine_abandon(self->driver.machine, P2P_OK);
     if (!self->ended)
-        self->untold = 1u << P2P_EVENT_END;
+        self->pending = 1u << P2P_EVENT_END;
     self->ended = 1;
     p2pi_zmq_linger(self->driver.link, seconds);
     p2pi_zmq_close(&self->driver.link);

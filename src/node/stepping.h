@@ -12,15 +12,15 @@ struct p2p_node {
     p2p_swarm *own_swarm; /* read by p2p_node_open */
     p2p_node **listed;    /* entry in a simulator, cleared when the node is destroyed; NULL: none */
     size_t rank;
-    int news; /* descriptor by which the background thread announces events; -1: there is no such thread */
+    int event_fd; /* descriptor by which the background thread announces events; -1: there is no such thread */
     volatile int stop, leave;
     p2pi_snapshot snapshot;
 
     p2pi_turns *turns; /* protects the members below */
     p2pi_driver driver;
     p2pi_own_loop own;
-    unsigned untold; /* bit k: the program has not yet got an event of kind k */
-    int working;     /* set during a step. It stays set if a callback does not return */
+    unsigned pending; /* bit k: the program has not yet got an event of kind k */
+    int working;      /* set during a step. It stays set if a callback does not return */
     int ended;
 };
 

@@ -92,7 +92,7 @@ p2pi_proposal_write(uint8_t *out, const p2pi_proposal *proposal)
     p2pi_write_uint(&w, proposal->phase, 1);
     p2pi_write_uint(&w, proposal->wave, 4);
     write_numbers(&w, &proposal->own);
-    write_numbers(&w, &proposal->most);
+    write_numbers(&w, &proposal->result);
     for (size_t k = 0; k < proposal->own.count; k++)
         write_claim(&w, &proposal->claims[k]);
     return (size_t)(w.at - out);
@@ -108,9 +108,9 @@ p2pi_proposal_read(const uint8_t *bytes, size_t len, p2pi_proposal *out)
     out->wave = (uint32_t)p2pi_read_uint(&r, 4);
     if (out->phase >= P2PI_AGREE_PHASES)
         return p2p_fail(P2P_EPROTO, "proposal: phase %u: expected less than %d", out->phase, P2PI_AGREE_PHASES);
-    if ((st = read_numbers(&r, &out->own)) != P2P_OK || (st = read_numbers(&r, &out->most)) != P2P_OK)
+    if ((st = read_numbers(&r, &out->own)) != P2P_OK || (st = read_numbers(&r, &out->result)) != P2P_OK)
         return st;
-    r.failed |= out->own.count != out->most.count;
+    r.failed |= out->own.count != out->result.count;
     for (size_t k = 0; k < out->own.count && st == P2P_OK; k++)
         st = read_claim(&r, &out->claims[k]);
     return st == P2P_OK ? finished(&r, "proposal") : st;

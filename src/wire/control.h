@@ -31,7 +31,7 @@ typedef struct {
 typedef struct {
     unsigned phase;
     uint32_t wave;
-    p2pi_numbers own, most;
+    p2pi_numbers own, result;
     p2pi_claim claims[P2PI_AGREE_MAX];
 } p2pi_proposal;
 
@@ -60,7 +60,7 @@ typedef struct {
 size_t p2pi_refusal_write(uint8_t *out, const p2pi_refusal *refusal);
 p2p_status p2pi_refusal_read(const uint8_t *bytes, size_t len, p2pi_refusal *out);
 
-/** LATE, OFFER. */
+/** DROPPED, OFFER. */
 typedef struct {
     uint32_t session; /* of the receiver */
     uint16_t attempt; /* number of the attempt to restore the edge */
@@ -92,7 +92,7 @@ void p2pi_state_prefix_write(uint8_t out[P2PI_STATE_PREFIX_BYTES], const p2pi_st
 /** len: of the whole payload. */
 p2p_status p2pi_state_prefix_read(const uint8_t *bytes, size_t len, p2pi_state_prefix *out);
 
-/** ALIVE. An empty payload means that all members are 0. */
+/** HEARTBEAT. An empty payload means that all members are 0. */
 typedef struct {
     uint16_t queue;   /* length of the queue of nodes that wait for the receiver */
     int waits;        /* the sender waits for a neighbour */
@@ -102,10 +102,10 @@ typedef struct {
 size_t p2pi_heartbeat_write(uint8_t *out, const p2pi_heartbeat *heartbeat);
 p2p_status p2pi_heartbeat_read(const uint8_t *bytes, size_t len, p2pi_heartbeat *out);
 
-/** ASK: the first byte is the number of other open requests of the sender. The encoded vector follows. */
+/** PAIR_REQUEST: the first byte is the number of other open requests of the sender. The encoded vector follows. */
 enum { P2PI_REQUEST_PREFIX_BYTES = 1 };
 
-/** EDGE: the larger version wins. */
+/** LINK_STATE: the larger version wins. */
 typedef struct {
     uint32_t low, high; /* node numbers, low < high */
     uint32_t version;

@@ -8,15 +8,40 @@
 
 static const char magic[4] = { 'P', '2', 'P', 'O' };
 
+static const char *const names[P2PI_KIND_END] = {
+    [P2PI_HELLO] = "hello",
+    [P2PI_WELCOME] = "welcome",
+    [P2PI_REFUSE] = "refuse",
+    [P2PI_AGREE] = "agree",
+    [P2PI_AGREED] = "agreed",
+    [P2PI_DATA] = "data",
+    [P2PI_SIGNED_DIGESTS] = "signed-digests",
+    [P2PI_DROPPED] = "dropped",
+    [P2PI_OFFER] = "offer",
+    [P2PI_STATE] = "state",
+    [P2PI_LINK_STATE] = "link-state",
+    [P2PI_HEARTBEAT] = "heartbeat",
+    [P2PI_SKIP] = "skip",
+    [P2PI_BYE] = "bye",
+    [P2PI_ENQUIRY] = "enquiry",
+    [P2PI_HEALTH] = "health",
+    [P2PI_PAIR_REQUEST] = "pair-request",
+    [P2PI_PAIR_REPLY] = "pair-reply",
+    [P2PI_MODEL_REQUEST] = "model-request",
+    [P2PI_MODEL] = "model",
+    [P2PI_SET] = "set",
+    [P2PI_MEAN] = "mean",
+    [P2PI_CHECK] = "check",
+    [P2PI_PROPOSE] = "propose",
+    [P2PI_MODEL_SYNC] = "model-sync",
+    [P2PI_COLUMNS] = "columns",
+    [P2PI_MISSING] = "missing",
+};
+
 const char *
 p2pi_kind_name(p2pi_kind kind)
 {
-    static const char *const names[] = { "",     "hello",   "welcome", "refuse",  "agree",  "agreed",  "data",
-                                         "seal", "late",    "offer",   "state",   "edge",   "alive",   "skip",
-                                         "bye",  "enquiry", "account", "ask",     "answer", "want",    "model",
-                                         "set",  "mean",    "check",   "propose", "align",  "columns", "missing" };
-
-    return kind < P2PI_KIND_END ? names[kind] : "unknown";
+    return kind >= P2PI_HELLO && kind < P2PI_KIND_END ? names[kind] : "unknown";
 }
 
 /* zlib takes short inputs byte by byte, which was a quarter of a small round. These tables take SLICE bytes at once. */
@@ -65,13 +90,13 @@ p2pi_header_write(const p2pi_header *h, uint8_t bytes[P2PI_HEADER_BYTES])
     p2pi_write_uint(&w, h->sender, 4);
     p2pi_write_uint(&w, h->session, 4);
     p2pi_write_uint(&w, h->round, 4);
-    p2pi_write_uint(&w, h->stage, 1);
+    p2pi_write_uint(&w, h->hop, 1);
     p2pi_write_uint(&w, h->doublings, 1);
-    p2pi_write_uint(&w, h->slot, 2);
+    p2pi_write_uint(&w, h->number, 2);
     p2pi_write_uint(&w, h->sequence, 8);
     p2pi_write_uint(&w, h->dim, 8);
     p2pi_write_uint(&w, (uint32_t)h->payload, 4);
-    p2pi_write_uint(&w, h->calm, 4);
+    p2pi_write_uint(&w, h->end_count, 4);
     p2pi_write_uint(&w, h->stop, 4);
     p2pi_write_uint(&w, check_of(bytes), 4);
 }
@@ -95,13 +120,13 @@ p2pi_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
     out->sender = (uint32_t)p2pi_read_uint(&r, 4);
     out->session = (uint32_t)p2pi_read_uint(&r, 4);
     out->round = (uint32_t)p2pi_read_uint(&r, 4);
-    out->stage = (uint8_t)p2pi_read_uint(&r, 1);
+    out->hop = (uint8_t)p2pi_read_uint(&r, 1);
     out->doublings = (uint8_t)p2pi_read_uint(&r, 1);
-    out->slot = (uint16_t)p2pi_read_uint(&r, 2);
+    out->number = (uint16_t)p2pi_read_uint(&r, 2);
     out->sequence = p2pi_read_uint(&r, 8);
     out->dim = p2pi_read_uint(&r, 8);
     payload = p2pi_read_uint(&r, 4);
-    out->calm = (uint32_t)p2pi_read_uint(&r, 4);
+    out->end_count = (uint32_t)p2pi_read_uint(&r, 4);
     out->stop = (uint32_t)p2pi_read_uint(&r, 4);
     if (p2pi_read_uint(&r, 4) != check_of(bytes))
         return p2p_fail(P2P_EPROTO, "message with a damaged header");
@@ -109,7 +134,7 @@ p2pi_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
         return p2p_fail(P2P_EPROTO, "message of kind %u: expected 1 to %d", (unsigned)kind, P2PI_KIND_END - 1);
     if (type > P2P_F64)
         return p2p_fail(P2P_EPROTO, "%s: element type %u: expected 0 or 1", p2pi_kind_name(kind), (unsigned)type);
-    if (out->flags & ~(unsigned)(P2PI_FLAG_ASKED | (kind == P2PI_DATA ? P2PI_FLAG_ZSTD : 0)))
+    if (out->flags & ~(unsigned)(P2PI_FLAG_STOP | (kind == P2PI_DATA ? P2PI_FLAG_ZSTD : 0)))
         return p2p_fail(P2P_EPROTO, "%s: flags %#x: expected 0 or 1%s", p2pi_kind_name(kind), out->flags,
                         kind == P2PI_DATA ? ", 2 or 3" : "");
     if (payload != (uint32_t)(len - P2PI_HEADER_BYTES))

@@ -4,9 +4,9 @@
  *      0  magic "P2PO"        8  fingerprint of the swarm     32  sequence
  *      4  protocol version   16  sender                       40  dimension
  *      5  kind               20  session of the sender        48  payload bytes, modulo 2^32
- *      6  element type       24  round                        52  calm counter
- *      7  flags              28  stage  29  doublings         56  stop round
- *                            30  slot                       60  CRC-32 of the 60 bytes before
+ *      6  element type       24  round                        52  end count
+ *      7  flags              28  hop  29  doublings           56  stop round
+ *                            30  number                       60  CRC-32 of the 60 bytes before
  *
  * No field depends on the receiver, so a broadcast has one header. The CRC detects accidents, because a damaged header
  * could end a swarm. The transport (CURVE, or the checksum of TCP) and the decoder check the payload.
@@ -28,32 +28,32 @@ typedef enum {
     P2PI_AGREED,         /* down the tree: maxima over the swarm */
     P2PI_DATA,           /* one vector of a stage */
     P2PI_SIGNED_DIGESTS, /* signed digests of broadcast vectors (signed_digest.h) */
-    P2PI_LATE,           /* the sender has dropped the edge, with the reason */
+    P2PI_DROPPED,        /* the sender has dropped the edge, with the reason */
     P2PI_OFFER,          /* proposes to restore the edge in the round of the header */
     P2PI_STATE,          /* references and common state. sequence: number of the next vector */
-    P2PI_EDGE,           /* flooded: an edge of the swarm has failed or was restored */
-    P2PI_ALIVE,          /* sign of life. sequence: as for STATE */
+    P2PI_LINK_STATE,     /* flooded: an edge of the swarm has failed or was restored */
+    P2PI_HEARTBEAT,      /* the sender is running. sequence: as for STATE */
     P2PI_SKIP,           /* flooded: rounds that all nodes skip */
     P2PI_BYE,            /* last message of the sender, with the reason of its end */
     P2PI_ENQUIRY,        /* request for the health of the receiver, from any member */
-    P2PI_ACCOUNT,        /* its reply, as text */
-    P2PI_ASK,            /* request of a pairwise exchange, with a vector */
-    P2PI_ANSWER,         /* its reply: the displacement of the sender. Empty: the request is declined */
-    P2PI_WANT,           /* request for the model of the receiver (node/agreement/model_transfer.h) */
+    P2PI_HEALTH,         /* its reply, as text */
+    P2PI_PAIR_REQUEST,   /* request of a pairwise exchange, with a vector */
+    P2PI_PAIR_REPLY,     /* its reply: the displacement of the sender. Empty: the request is declined */
+    P2PI_MODEL_REQUEST,  /* request for the model of the receiver (node/agreement/model_transfer.h) */
     P2PI_MODEL,          /* its reply */
     P2PI_SET,            /* changed options (node/agreement/option_changes.h) */
     P2PI_MEAN,           /* contributions to means over the swarm (node/agreement/means.h) */
     P2PI_CHECK,          /* a wave of an optimality check (node/agreement/optimality.h) */
     P2PI_PROPOSE,        /* numbers to agree on, with a robust aggregator (node/byzantine/proposals.h) */
-    P2PI_ALIGN,   /* digest of the model of a root, and the model if it differs (node/byzantine/model_sync.h) */
-    P2PI_COLUMNS, /* names, levels and sums of the columns (node/agreement/column_statistics.h) */
-    P2PI_MISSING, /* flooded: unconfirmed notice that a node was missing (node/membership/missing.h) */
+    P2PI_MODEL_SYNC, /* digest of the model of a root, and the model if it differs (node/byzantine/model_sync.h) */
+    P2PI_COLUMNS,    /* names, levels and sums of the columns (node/agreement/column_statistics.h) */
+    P2PI_MISSING,    /* flooded: unconfirmed notice that a node was missing (node/membership/missing.h) */
     P2PI_KIND_END
 } p2pi_kind;
 
 enum {
-    P2PI_FLAG_ASKED = 1, /* without common rounds: a node was asked to stop */
-    P2PI_FLAG_ZSTD = 2   /* DATA: the payload is packed by zstd */
+    P2PI_FLAG_STOP = 1, /* ENQUIRY, and the pairwise mode: a request to stop */
+    P2PI_FLAG_ZSTD = 2  /* DATA: the payload is packed by zstd */
 };
 
 /** No stop round. */
@@ -65,11 +65,11 @@ typedef struct {
     unsigned flags;
     uint64_t fingerprint;
     uint32_t sender, session, round;
-    uint8_t stage, doublings; /* of DATA: the hop, and the number of doublings of the quantiser's range */
-    uint16_t slot;            /* of DATA: its number among the messages of the hop */
+    uint8_t hop, doublings; /* of DATA. doublings: of the range of the quantiser */
+    uint16_t number;        /* of DATA: its number among the messages of the hop */
     uint64_t sequence, dim;
-    size_t payload; /* bytes after the header */
-    uint32_t calm, stop;
+    size_t payload;           /* bytes after the header */
+    uint32_t end_count, stop; /* for the termination detection (node/agreement/termination.h) */
 } p2pi_header;
 
 void p2pi_header_write(const p2pi_header *header, uint8_t bytes[P2PI_HEADER_BYTES]);

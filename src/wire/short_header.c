@@ -11,7 +11,7 @@ hash_of(const p2pi_header *h)
 {
     const uint64_t words[] = { h->sequence, (uint64_t)h->session << 32 | h->round,
                                (uint64_t)h->sender << 32 | h->payload,
-                               (uint64_t)h->flags << 32 | (uint64_t)h->slot << 16 | h->doublings * 256u | h->stage };
+                               (uint64_t)h->flags << 32 | (uint64_t)h->number << 16 | h->doublings * 256u | h->hop };
     uint64_t hash = 0;
 
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
@@ -22,7 +22,7 @@ hash_of(const p2pi_header *h)
 int
 p2pi_short_header_fits(const p2pi_header *h, uint32_t previous)
 {
-    return h->payload <= PAYLOAD_MAX && h->calm == 0 && h->stop == P2PI_NEVER && h->round >= previous &&
+    return h->payload <= PAYLOAD_MAX && h->end_count == 0 && h->stop == P2PI_NEVER && h->round >= previous &&
            h->round - previous <= ROUNDS_APART;
 }
 
@@ -38,7 +38,7 @@ write_varint(uint8_t *at, uint32_t value)
 size_t
 p2pi_short_header_write(const p2pi_header *h, uint8_t bytes[P2PI_SHORT_HEADER_MAX])
 {
-    const uint32_t optional[OPTIONAL] = { h->stage, h->doublings, h->slot, h->flags };
+    const uint32_t optional[OPTIONAL] = { h->hop, h->doublings, h->number, h->flags };
     p2pi_writer w = p2pi_writer_of(bytes, FIXED);
     uint8_t *at = write_varint(bytes + FIXED, h->sender);
     unsigned first = 0xa0;
@@ -56,7 +56,7 @@ p2pi_short_header_write(const p2pi_header *h, uint8_t bytes[P2PI_SHORT_HEADER_MA
 }
 
 static uint32_t
-read_varint(p2pi_reader *r, uint32_t most)
+read_varint(p2pi_reader *r, uint32_t maximum)
 {
     uint64_t value = 0, byte = 128;
 
@@ -64,7 +64,7 @@ read_varint(p2pi_reader *r, uint32_t most)
         byte = p2pi_read_uint(r, 1);
         value |= (byte & 127) << shift;
     }
-    r->failed |= byte >= 128 || value > most;
+    r->failed |= byte >= 128 || value > maximum;
     return (uint32_t)value;
 }
 
@@ -75,10 +75,10 @@ p2pi_short_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
 
     p2pi_read_bytes(&r, FIXED);
     *out = (p2pi_header){ .kind = P2PI_DATA, .sender = read_varint(&r, UINT32_MAX), .stop = P2PI_NEVER };
-    out->stage = bytes[0] & 1 ? (uint8_t)read_varint(&r, UINT8_MAX) : 0;
+    out->hop = bytes[0] & 1 ? (uint8_t)read_varint(&r, UINT8_MAX) : 0;
     out->doublings = bytes[0] & 2 ? (uint8_t)read_varint(&r, UINT8_MAX) : 0;
-    out->slot = bytes[0] & 4 ? (uint16_t)read_varint(&r, UINT16_MAX) : 0;
-    out->flags = bytes[0] & 8 ? read_varint(&r, P2PI_FLAG_ASKED | P2PI_FLAG_ZSTD) : 0;
+    out->number = bytes[0] & 4 ? (uint16_t)read_varint(&r, UINT16_MAX) : 0;
+    out->flags = bytes[0] & 8 ? read_varint(&r, P2PI_FLAG_STOP | P2PI_FLAG_ZSTD) : 0;
     out->payload = p2pi_reader_left(&r);
     if (r.failed || out->payload > PAYLOAD_MAX)
         return p2p_fail(P2P_EPROTO, "message of %zu bytes with an invalid short header", len);

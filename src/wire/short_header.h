@@ -1,7 +1,7 @@
 /*
  * The header of a short vector omits all fields that its receiver knows. It usually has 6 bytes:
  *
- *     1 byte     0xa0, plus 1, 2, 4 and 8 if the stage, the doublings, the slot and the flags are not 0
+ *     1 byte     0xa0, plus 1, 2, 4 and 8 if the hop, the doublings, the number and the flags are not 0
  *     1 byte     sequence number, modulo 256
  *     1 byte     round, modulo 256
  *     2 bytes    hash of the whole numbers, the session and the length

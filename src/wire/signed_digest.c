@@ -7,7 +7,7 @@
 #include <sodium.h>
 #include <zmq.h>
 
-static const char context[] = "p2popt seal 2";
+static const char context[] = "p2popt digest";
 enum { SIGNED = sizeof context - 1 + 20 + P2PI_DIGEST };
 
 p2p_status
@@ -66,16 +66,16 @@ p2pi_signed_digests_contradict(const p2pi_signed_digest *a, const p2pi_signed_di
 }
 
 static void
-write_signed(const p2pi_signed_digest *seal, uint64_t fingerprint, uint8_t out[SIGNED])
+write_signed(const p2pi_signed_digest *record, uint64_t fingerprint, uint8_t out[SIGNED])
 {
     p2pi_writer w = p2pi_writer_of(out, SIGNED);
 
     p2pi_write_bytes(&w, context, sizeof context - 1);
     p2pi_write_uint(&w, fingerprint, 8);
-    p2pi_write_uint(&w, seal->rank, 4);
-    p2pi_write_uint(&w, seal->session, 4);
-    p2pi_write_uint(&w, seal->round, 4);
-    p2pi_write_bytes(&w, seal->digest, sizeof seal->digest);
+    p2pi_write_uint(&w, record->rank, 4);
+    p2pi_write_uint(&w, record->session, 4);
+    p2pi_write_uint(&w, record->round, 4);
+    p2pi_write_bytes(&w, record->digest, sizeof record->digest);
 }
 
 void
@@ -88,8 +88,8 @@ p2pi_signed_digest_sign(p2pi_signed_digest *self, uint64_t fingerprint, const ui
 }
 
 int
-p2pi_signed_digest_holds(const p2pi_signed_digest *self, uint64_t fingerprint,
-                         const uint8_t public_key[P2PI_SIGNING_PUBLIC])
+p2pi_signed_digest_is_valid(const p2pi_signed_digest *self, uint64_t fingerprint,
+                            const uint8_t public_key[P2PI_SIGNING_PUBLIC])
 {
     uint8_t text[SIGNED];
 
@@ -109,16 +109,16 @@ p2pi_signed_digest_text(const p2pi_signed_digest *self, uint64_t fingerprint, ch
 }
 
 size_t
-p2pi_signed_digests_write(uint8_t *out, const p2pi_signed_digest *seals, size_t count)
+p2pi_signed_digests_write(uint8_t *out, const p2pi_signed_digest *records, size_t count)
 {
     p2pi_writer w = p2pi_writer_of(out, count * P2PI_SIGNED_DIGEST_BYTES);
 
     for (size_t i = 0; i < count; i++) {
-        p2pi_write_uint(&w, seals[i].rank, 4);
-        p2pi_write_uint(&w, seals[i].session, 4);
-        p2pi_write_uint(&w, seals[i].round, 4);
-        p2pi_write_bytes(&w, seals[i].digest, sizeof seals[i].digest);
-        p2pi_write_bytes(&w, seals[i].signature, sizeof seals[i].signature);
+        p2pi_write_uint(&w, records[i].rank, 4);
+        p2pi_write_uint(&w, records[i].session, 4);
+        p2pi_write_uint(&w, records[i].round, 4);
+        p2pi_write_bytes(&w, records[i].digest, sizeof records[i].digest);
+        p2pi_write_bytes(&w, records[i].signature, sizeof records[i].signature);
     }
     return count * P2PI_SIGNED_DIGEST_BYTES;
 }
@@ -130,8 +130,8 @@ p2pi_signed_digests_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_si
 
     *count = len / P2PI_SIGNED_DIGEST_BYTES;
     if (len % P2PI_SIGNED_DIGEST_BYTES != 0 || *count == 0 || *count > P2PI_SIGNED_DIGESTS_MAX)
-        return p2p_fail(P2P_EPROTO, "seals of %zu bytes: expected 1 to %d of %d", len, P2PI_SIGNED_DIGESTS_MAX,
-                        P2PI_SIGNED_DIGEST_BYTES);
+        return p2p_fail(P2P_EPROTO, "signed digests of %zu bytes: expected 1 to %d of %d", len,
+                        P2PI_SIGNED_DIGESTS_MAX, P2PI_SIGNED_DIGEST_BYTES);
     for (size_t i = 0; i < *count; i++) {
         out[i].rank = (uint32_t)p2pi_read_uint(&r, 4);
         out[i].session = (uint32_t)p2pi_read_uint(&r, 4);
@@ -139,7 +139,7 @@ p2pi_signed_digests_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_si
         memcpy(out[i].digest, p2pi_read_bytes(&r, P2PI_DIGEST), P2PI_DIGEST);
         memcpy(out[i].signature, p2pi_read_bytes(&r, P2PI_SIGNATURE), P2PI_SIGNATURE);
         if (out[i].rank >= nodes)
-            return p2p_fail(P2P_EPROTO, "seal of node %u: there are %zu", out[i].rank, nodes);
+            return p2p_fail(P2P_EPROTO, "signed digest of node %u: there are %zu", out[i].rank, nodes);
     }
     return P2P_OK;
 }

@@ -1,10 +1,11 @@
 /*
- * A seal is the signed digest of the vectors that a node has broadcast in some rounds. Two seals of one session for the
- * same rounds with different digests prove that the node has equivocated. Another session may repeat rounds honestly.
- * A denial (node/byzantine/double_sessions.h) has the round 2^32 - 1, and the number of another session in place of the digest.
+ * A signed digest covers the vectors that a node has broadcast in some rounds. Two different ones of one session for
+ * the same rounds prove that the node has equivocated. Another session may repeat rounds honestly. A denial
+ * (node/byzantine/double_sessions.h) has the round 2^32 - 1, and the number of another session in place of the
+ * digest.
  *
  *     digest      BLAKE2b, 32 bytes, of the vectors in the order of sending (node/byzantine/transcript.c)
- *     signature   Ed25519 of "p2popt seal 2" | fingerprint (8) | rank (4) | session (4) | round (4) | digest
+ *     signature   Ed25519 of "p2popt digest" | fingerprint (8) | rank (4) | session (4) | round (4) | digest
  *
  * CURVE keys cannot sign. The signing keys are derived from the CURVE secret by crypto_kdf of libsodium, so a node has
  * only one secret. The swarm description names both public keys of each node.
@@ -39,22 +40,22 @@ p2p_status p2pi_signing_keys(const p2p_identity *identity, uint8_t secret[P2PI_S
 
 /** Make the denial of another session, without a signature. */
 p2pi_signed_digest p2pi_signed_digest_denial(uint32_t rank, uint32_t session, uint32_t denied);
-/** Returns the session that a seal denies, or 0 if it is no denial. */
+/** Returns the session that a signed digest denies, or 0 if it is no denial. */
 uint32_t p2pi_signed_digest_denied(const p2pi_signed_digest *self);
-/** Returns 1 if no honest node signs both seals. */
+/** Returns 1 if no honest node signs both a and b. */
 int p2pi_signed_digests_contradict(const p2pi_signed_digest *a, const p2pi_signed_digest *b);
 
 /** Set the signature. */
 void p2pi_signed_digest_sign(p2pi_signed_digest *self, uint64_t fingerprint,
                              const uint8_t secret[P2PI_SIGNING_SECRET]);
-int p2pi_signed_digest_holds(const p2pi_signed_digest *self, uint64_t fingerprint,
-                             const uint8_t public_key[P2PI_SIGNING_PUBLIC]);
+int p2pi_signed_digest_is_valid(const p2pi_signed_digest *self, uint64_t fingerprint,
+                                const uint8_t public_key[P2PI_SIGNING_PUBLIC]);
 /** Write the signature and the signed bytes in hexadecimal digits, as crypto_sign_open reads them. Returns text. */
 const char *p2pi_signed_digest_text(const p2pi_signed_digest *self, uint64_t fingerprint,
                                     char text[P2PI_SIGNED_DIGEST_TEXT]);
 
-/** Write the payload of a SEAL. count is at most P2PI_SIGNED_DIGESTS_MAX. Returns count * P2PI_SIGNED_DIGEST_BYTES. */
-size_t p2pi_signed_digests_write(uint8_t *out, const p2pi_signed_digest *seals, size_t count);
+/** Write a SIGNED_DIGESTS payload, and return its length. count is at most P2PI_SIGNED_DIGESTS_MAX. */
+size_t p2pi_signed_digests_write(uint8_t *out, const p2pi_signed_digest *records, size_t count);
 /** P2P_EPROTO: the length or a rank is invalid. */
 p2p_status p2pi_signed_digests_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_signed_digest *out,
                                     size_t *count);

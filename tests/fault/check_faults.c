@@ -27,11 +27,11 @@ begin(int secure, const char *const *keys)
     crowd_until_round(&c, 0, GAP);
 }
 
-/* All are back, the optimum is that of all, and nobody has left anything behind. */
+/* All nodes have rejoined, have reached the common optimum, and have leaked nothing. */
 static void
 end_whole(double distance)
 {
-    crowd_until_calm(&c);
+    crowd_outlast_faults(&c);
     crowd_until_whole(&c, 500);
     crowd_signal(&c, 0, SIGTERM);
     crowd_until_over(&c);
@@ -48,7 +48,7 @@ end_whole(double distance)
 
 static const struct {
     relay_order order;
-    const char *said; /* it lasts until this is in the log; NULL: as long as it says */
+    const char *said; /* the fault lasts until this is in the log; NULL: for its own duration */
 } single[] = {
     { { 0, 1, RELAY_DELAY, 0.02, 0.2 }, NULL },
     { { 1, 2, RELAY_THROTTLE, 20000, 0.2 }, NULL },
@@ -66,7 +66,7 @@ START_TEST(edges_recover)
             crowd_order_until(&c, single[i].order, single[i].said);
         else
             crowd_order_both(&c, single[i].order);
-        crowd_until_calm(&c);
+        crowd_outlast_faults(&c);
     }
     end_whole(1e-6);
 }

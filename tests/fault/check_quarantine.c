@@ -71,7 +71,7 @@ START_TEST(an_encrypted_swarm_quarantines_an_attacker)
 }
 END_TEST
 
-/* Where only the connection tells who sent what nobody can read. */
+/* Only the connection identifies the sender of an unreadable message. */
 START_TEST(an_open_swarm_quarantines_an_attacker)
 {
     suffer(SPOIL_HEADER, 0);
@@ -79,7 +79,7 @@ START_TEST(an_open_swarm_quarantines_an_attacker)
 END_TEST
 
 /* They connect first, begin a greeting, and never end it. */
-START_TEST(strangers_that_say_nothing_hold_up_nobody)
+START_TEST(silent_strangers_delay_no_node)
 {
     static const uint8_t greeting[] = { 0xff, 0, 0, 0, 0, 0, 0, 0, 1, 0x7f, 3 };
     int idle[N][IDLE];
@@ -106,7 +106,7 @@ START_TEST(strangers_that_say_nothing_hold_up_nobody)
 }
 END_TEST
 
-/* Node 3 tells neighbours of even and of odd numbers something else, and signs both: the proof reaches all. */
+/* Node 3 sends different vectors to even and odd neighbours, and signs both. The proof reaches all nodes. */
 static const struct {
     const char *topology;
     int knows_it[N]; /* as a neighbour */
@@ -248,7 +248,7 @@ START_TEST(a_relay_gains_nothing_from_recordings)
     crowd_until_whole(&c, 20);
     c.seen.log[0] = '\0';
     crowd_order_until(&c, (relay_order){ 1, 2, RELAY_REPLAY, 0, 0 }, "node 2: node 1 is absent");
-    crowd_until_calm(&c);
+    crowd_outlast_faults(&c);
     crowd_until_whole(&c, 150);
     crowd_signal(&c, 0, SIGTERM);
     crowd_until_over(&c);
@@ -260,7 +260,7 @@ START_TEST(a_relay_gains_nothing_from_recordings)
 }
 END_TEST
 
-START_TEST(who_tells_each_something_else_is_exposed)
+START_TEST(a_node_that_equivocates_is_exposed)
 {
     const oddity attacker = { .byzantine = "equivocate:offset=20@3" };
     char line[N][96];
@@ -302,7 +302,7 @@ START_TEST(honest_nodes_are_not_exposed)
     crowd_order_until(&c, (relay_order){ 5, 6, RELAY_STALL, 0, 0 }, "node 5: node 6 is absent");
     crowd_signal(&c, 4, SIGKILL);
     crowd_start(&c, 4, NULL);
-    crowd_until_calm(&c);
+    crowd_outlast_faults(&c);
     crowd_until_whole(&c, 100);
     crowd_signal(&c, 0, SIGTERM);
     crowd_until_over(&c);
@@ -321,10 +321,10 @@ main(void)
     tcase_set_timeout(bytes, 300);
     tcase_add_loop_test(bytes, an_encrypted_swarm_quarantines_an_attacker, SPOIL_HEADER, SPOILS);
     tcase_add_test(bytes, an_open_swarm_quarantines_an_attacker);
-    tcase_add_test(bytes, strangers_that_say_nothing_hold_up_nobody);
+    tcase_add_test(bytes, silent_strangers_delay_no_node);
     suite_add_tcase(suite, bytes);
     tcase_set_timeout(digests, 300);
-    tcase_add_loop_test(digests, who_tells_each_something_else_is_exposed, 0, 2);
+    tcase_add_loop_test(digests, a_node_that_equivocates_is_exposed, 0, 2);
     tcase_add_loop_test(digests, all_have_the_proof_within_two_intervals, 0, 3);
     tcase_add_test(digests, two_processes_with_one_key_leave_a_proof);
     tcase_add_test(digests, a_member_gains_nothing_from_recordings);

@@ -37,14 +37,14 @@ START_TEST(processes_do_what_the_simulator_does)
     static const struct {
         const char *scheme;
         int secure;
-    } ways[] = { { "tcp", 1 }, { "tcp", 0 }, { "ipc", 1 }, { "ipc", 0 } };
+    } cases[] = { { "tcp", 1 }, { "tcp", 0 }, { "ipc", 1 }, { "ipc", 0 } };
     const char *const *keys = KEYS("rounds=400", "tolerance=1e-12", "compressor=qinf:bits=2", "seed=5");
     p2p_swarm *s = swarm_of(8, keys);
     static const p2p_sim_links ideal;
     static outcome simulated;
 
     ck_ok(simulate(s, &ideal, &simulated));
-    crowd_prepare(&c, 8, ways[_i].scheme, ways[_i].secure, keys);
+    crowd_prepare(&c, 8, cases[_i].scheme, cases[_i].secure, keys);
     crowd_start_all(&c);
     crowd_until_over(&c);
     expect(NULL, P2P_END_TOLERANCE, 1e-4);
@@ -58,13 +58,13 @@ END_TEST
 
 START_TEST(processes_find_the_rounds_of_a_schedule)
 {
-    static const char *const ways[][3] = {
+    static const char *const cases[][3] = {
         { "topology=one-peer", "method=gt", "compressor=identity" },
         { "topology=matchings:exponential", "method=beer", "compressor=qinf:bits=2" },
         { "topology=erdos-renyi:p=0.4,redraw=yes", "method=dgd:order=atc", "compressor=identity" },
         { "topology=directed-exponential", "method=sgp", "compressor=identity" },
     };
-    const char *const *keys = KEYS("rounds=1000", ways[_i][0], ways[_i][1], ways[_i][2]);
+    const char *const *keys = KEYS("rounds=1000", cases[_i][0], cases[_i][1], cases[_i][2]);
     p2p_swarm *s = swarm_of(8, keys);
     static const p2p_sim_links ideal;
     static outcome simulated;
@@ -81,8 +81,8 @@ START_TEST(processes_find_the_rounds_of_a_schedule)
 }
 END_TEST
 
-/* Node 2 takes ten gradients' time for one: if the others waited for it, nobody would come to an end. */
-START_TEST(nobody_waits_for_a_slow_process)
+/* Node 2 is ten times slower. If the other nodes waited for it, none would finish. */
+START_TEST(no_node_waits_for_a_slow_process)
 {
     enum { N = 6, ROUNDS = 200 };
 
@@ -356,7 +356,7 @@ START_TEST(who_waits_for_another_is_not_lost)
 }
 END_TEST
 
-START_TEST(two_nodes_minus_one_says_so)
+START_TEST(the_last_of_two_nodes_reports_the_failure)
 {
     crowd_prepare(&c, 2, "tcp", 1,
                   KEYS("rounds=4000000000", "topology=path", "connect-timeout=1", "round-timeout=2"));
@@ -380,7 +380,7 @@ main(void)
     tcase_set_timeout(tc, 300);
     tcase_add_loop_test(tc, processes_do_what_the_simulator_does, 0, 4);
     tcase_add_loop_test(tc, processes_find_the_rounds_of_a_schedule, 0, 4);
-    tcase_add_test(tc, nobody_waits_for_a_slow_process);
+    tcase_add_test(tc, no_node_waits_for_a_slow_process);
     tcase_add_test(tc, asynchronous_processes_go_on_without_a_killed_one);
     tcase_add_test(tc, a_request_stops_an_asynchronous_swarm);
     tcase_add_test(tc, a_killed_process_leaves_the_others_running);
@@ -394,7 +394,7 @@ main(void)
     tcase_add_test(tc, a_running_swarm_refuses_at_once);
     tcase_add_test(tc, who_is_missing_is_named);
     tcase_add_test(tc, who_waits_for_another_is_not_lost);
-    tcase_add_test(tc, two_nodes_minus_one_says_so);
+    tcase_add_test(tc, the_last_of_two_nodes_reports_the_failure);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }

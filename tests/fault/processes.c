@@ -23,7 +23,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { PATIENCE = 60000 };
+enum { TIME_LIMIT = 60000 };
 
 /* How many gradients each node has begun since its first report, and how much slower than the others it is to be. */
 struct crowd_pace {
@@ -64,7 +64,7 @@ take_time(void)
 }
 
 static void
-tell(news *n)
+post(process_event *n)
 {
     ck_assert(write(out_fd, n, sizeof *n) == sizeof *n);
 }
@@ -81,29 +81,29 @@ allocated(void)
 static void
 on_report(void *user, const p2p_report *r)
 {
-    news n = { .kind = NEWS_REPORT,
-               .rank = (uint32_t)r->rank,
-               .round = r->round,
-               .end = r->end,
-               .absent = r->absent,
-               .bits = r->bits_sent,
-               .allocated = allocated() };
+    process_event n = { .kind = EVENT_REPORT,
+                        .rank = (uint32_t)r->rank,
+                        .round = r->round,
+                        .end = r->end,
+                        .absent = r->absent,
+                        .bits = r->bits_sent,
+                        .allocated = allocated() };
 
     (void)user;
     has_reported = 1;
     for (size_t i = 0; i < SWARM_DIM; i++)
         n.x[i] = p2p_vec_get(r->x, i);
-    tell(&n);
+    post(&n);
 }
 
 static void
 on_log(void *user, int level, size_t rank, const char *line)
 {
-    news n = { .kind = NEWS_LOG, .rank = (uint32_t)rank };
+    process_event n = { .kind = EVENT_LOG, .rank = (uint32_t)rank };
 
     (void)user;
     snprintf(n.line, sizeof n.line, "%d node %zu: %.480s", level, rank, line);
-    tell(&n);
+    post(&n);
 }
 
 static void
@@ -123,7 +123,7 @@ describe(const crowd *c, size_t rank, const oddity *odd)
     for (size_t i = 0; i < c->n; i++) {
         const p2p_identity *identity = i == rank && odd->identity ? odd->identity : &c->identity[i];
 
-        ck_ok(p2p_swarm_add_identity(s, c->relay > 0 && i != rank ? c->way[rank][i] : c->endpoint[i],
+        ck_ok(p2p_swarm_add_identity(s, c->relay > 0 && i != rank ? c->route[rank][i] : c->endpoint[i],
                                      c->secure ? identity : NULL));
     }
     return s;
@@ -200,7 +200,7 @@ be_node(crowd *c, size_t rank, const oddity *odd)
         .on_report = on_report,
         .on_log = on_log,
     };
-    news n = { .kind = NEWS_RESULT, .rank = (uint32_t)rank };
+    process_event n = { .kind = EVENT_RESULT, .rank = (uint32_t)rank };
     struct sigaction term = { .sa_handler = on_term };
     int before;
 
@@ -224,7 +224,7 @@ be_node(crowd *c, size_t rank, const oddity *odd)
     p2p_problem_destroy(&config.problem);
     p2p_swarm_destroy(&s);
     n.leaked = count_leaks(before);
-    tell(&n);
+    post(&n);
 }
 
 /* ---- around them */
@@ -269,42 +269,42 @@ crowd_prepare(crowd *c, size_t n, const char *scheme, int secure, const char *co
 /* ---- the relay */
 
 static void
-tell_calm(void *user, size_t orders)
+post_faults_over(void *user, size_t orders)
 {
-    news n = { .kind = NEWS_CALM, .orders = orders };
+    process_event n = { .kind = EVENT_FAULTS_OVER, .orders = orders };
 
     (void)user;
-    tell(&n);
+    post(&n);
 }
 
 static void
-be_relay(crowd *c, const relay_way *ways, size_t count, const int orders[2])
+be_relay(crowd *c, const relay_route *routes, size_t count, const int orders[2])
 {
     for (size_t i = 0; i < c->n; i++)
         close(c->listener[i]);
     close(c->pipe[0]);
     close(orders[1]);
     out_fd = c->pipe[1];
-    relay_run(ways, count, orders[0], tell_calm, NULL);
+    relay_run(routes, count, orders[0], post_faults_over, NULL);
     _exit(0);
 }
 
 void
 crowd_relay(crowd *c)
 {
-    relay_way ways[SWARM_MOST * SWARM_MOST];
+    relay_route routes[SWARM_MOST * SWARM_MOST];
     size_t count = 0;
     int orders[2];
 
     for (size_t i = 0; i < c->n; i++)
         for (size_t j = 0; j < c->n; j++) {
-            relay_way *w = &ways[count];
+            relay_route *w = &routes[count];
             uint16_t port;
 
             if (i == j)
                 continue;
-            *w = (relay_way){ (uint32_t)i, (uint32_t)j, listen_anywhere(&port), c->port[j] };
-            snprintf(c->way[i][j], sizeof c->way[i][j], "tcp://127.0.0.1:%u", port);
+            *w = (relay_route){ (uint32_t)i, (uint32_t)j, listen_anywhere(&port), c->port[j] };
+            snprintf(c->route[i][j], sizeof c->route[i][j], "tcp://127.0.0.1:%u", port);
             count++;
         }
     ck_assert_int_eq(pipe(orders), 0);
@@ -312,9 +312,9 @@ crowd_relay(crowd *c)
     c->relay = fork();
     ck_assert(c->relay >= 0);
     if (c->relay == 0)
-        be_relay(c, ways, count, orders);
+        be_relay(c, routes, count, orders);
     for (size_t i = 0; i < count; i++)
-        close(ways[i].listener);
+        close(routes[i].listener);
     close(orders[0]);
     c->orders = orders[1];
 }
@@ -343,7 +343,7 @@ crowd_order_until(crowd *c, relay_order o, const char *text)
 }
 
 void
-crowd_until_calm(crowd *c)
+crowd_outlast_faults(crowd *c)
 {
     while (c->done < c->ordered)
         crowd_listen(c);
@@ -384,7 +384,7 @@ crowd_start_all(crowd *c)
 }
 
 static void
-take_report(crowd *c, const news *n)
+take_report(crowd *c, const process_event *n)
 {
     outcome *o = &c->seen;
 
@@ -407,19 +407,19 @@ crowd_listen(crowd *c)
 {
     struct pollfd p = { .fd = c->pipe[0], .events = POLLIN };
     size_t used = strlen(c->seen.log);
-    news n;
+    process_event n;
     int ready;
 
     do
-        ready = poll(&p, 1, PATIENCE);
+        ready = poll(&p, 1, TIME_LIMIT);
     while (ready < 0 && errno == EINTR);
-    ck_said(&c->seen, ready == 1, "no news for %d ms", PATIENCE);
+    ck_said(&c->seen, ready == 1, "no event for %d ms", TIME_LIMIT);
     ck_assert_int_eq(read(c->pipe[0], &n, sizeof n), sizeof n);
-    if (n.kind == NEWS_REPORT)
+    if (n.kind == EVENT_REPORT)
         take_report(c, &n);
-    else if (n.kind == NEWS_LOG)
+    else if (n.kind == EVENT_LOG)
         snprintf(c->seen.log + used, sizeof c->seen.log - used, "%s\n", n.line);
-    else if (n.kind == NEWS_CALM)
+    else if (n.kind == EVENT_FAULTS_OVER)
         c->done = n.orders;
     else {
         ck_said(&c->seen, n.leaked == 0, "node %u has left %d descriptors and threads (%s)", n.rank, n.leaked,

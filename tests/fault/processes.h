@@ -8,11 +8,16 @@
 
 #include <sys/types.h>
 
-typedef enum { NEWS_REPORT = 1, NEWS_LOG, NEWS_RESULT, NEWS_CALM /* the relay has no faults left */ } news_kind;
+typedef enum {
+    EVENT_REPORT = 1,
+    EVENT_LOG,
+    EVENT_RESULT,
+    EVENT_FAULTS_OVER /* the relay has no faults left */
+} event_kind;
 
-/** What a process tells; it is written in one piece. */
+/** A message from a process to the test. It is written in one piece. */
 typedef struct {
-    news_kind kind;
+    event_kind kind;
     uint32_t rank, round;
     p2p_end end;
     p2p_status status;
@@ -23,7 +28,7 @@ typedef struct {
     int leaked;     /* descriptors and threads that a node has left in its process */
     long allocated; /* KiB */
     size_t orders;  /* that the relay has taken */
-} news;
+} process_event;
 
 typedef struct {
     size_t n;
@@ -46,13 +51,13 @@ typedef struct {
     long allocated[SWARM_MOST]; /* KiB, at the last report */
     pid_t relay;                /* 0: nodes reach each other directly */
     int orders;
-    size_t ordered, done;                 /* done: orders the relay had when its last fault was over */
-    char way[SWARM_MOST][SWARM_MOST][32]; /* endpoints at the relay */
-    double pause[SWARM_MOST];             /* seconds that its gradients take; set between prepare and start */
-    struct crowd_pace *pace;              /* shared with all processes */
+    size_t ordered, done;                   /* done: orders the relay had when its last fault was over */
+    char route[SWARM_MOST][SWARM_MOST][32]; /* endpoints at the relay */
+    double pause[SWARM_MOST];               /* seconds that its gradients take; set between prepare and start */
+    struct crowd_pace *pace;                /* shared with all processes */
 } crowd;
 
-/** How a process differs from what the crowd says. */
+/** Settings in which a process differs from the crowd. */
 typedef struct {
     const char *const *keys; /* NULL: the crowd's */
     const p2p_identity
@@ -64,22 +69,22 @@ typedef struct {
 
 /** Prepare endpoints and keys; nothing runs yet. */
 void crowd_prepare(crowd *c, size_t n, const char *scheme, int secure, const char *const *keys);
-/** Between prepare and start, with "tcp": lead every way between two nodes through a relay. */
+/** Between prepare and start, with "tcp": lead every connection between two nodes through a relay. */
 void crowd_relay(crowd *c);
-/** Have something happen on a way. */
+/** Begin a fault on a route. */
 void crowd_order(crowd *c, relay_order order);
-/** The same on the way back. */
+/** Begin a fault in the opposite direction. */
 void crowd_order_both(crowd *c, relay_order order);
-/** On both ways, until this is in the log. */
+/** Begin a fault in both directions, until this is in the log. */
 void crowd_order_until(crowd *c, relay_order order, const char *text);
 /** Until all that was ordered is over. */
-void crowd_until_calm(crowd *c);
+void crowd_outlast_faults(crowd *c);
 /** Until every node has gone on for so many rounds with all of its neighbours. */
 void crowd_until_whole(crowd *c, uint32_t rounds);
 /** Start the process of one node. */
 void crowd_start(crowd *c, size_t rank, const oddity *odd);
 void crowd_start_all(crowd *c);
-/** Take in the next news, and fail after a minute without any. */
+/** Process the next event. Fail after a minute without one. */
 void crowd_listen(crowd *c);
 void crowd_signal(crowd *c, size_t rank, int signal);
 /** In its rounds a gradient of the node takes as long as so many gradients of each other node; 0: no longer. */

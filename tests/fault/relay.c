@@ -14,7 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { WAYS = 256, CONNECTIONS = 256, PIECE = 16384, HELD = 1 << 20 };
+enum { ROUTES = 256, CONNECTIONS = 256, PIECE = 16384, HELD = 1 << 20 };
 
 /* Bytes that wait for their time. */
 typedef struct piece {
@@ -24,7 +24,7 @@ typedef struct piece {
     uint8_t bytes[];
 } piece;
 
-/* One end of a connection, and what is on its way to it. */
+/* One end of a connection, and the bytes in transit to it. */
 typedef struct {
     int fd;
     piece *first, **last;
@@ -34,12 +34,12 @@ typedef struct {
 
 typedef struct {
     int used, ending; /* ending: one end has closed, the other gets what is left */
-    size_t way;
+    size_t route;
     end ends[2]; /* who connected, and where that leads */
 } connection;
 
 typedef struct {
-    relay_way at;
+    relay_route at;
     int faulty;
     relay_order order;
     double until;
@@ -47,10 +47,10 @@ typedef struct {
     uint8_t recording[PIECE]; /* the first bytes that were sent */
     size_t recorded;
     int replayer; /* connection that repeats them; 0: none */
-} way;
+} route;
 
 typedef struct {
-    way ways[WAYS];
+    route routes[ROUTES];
     size_t count;
     connection connections[CONNECTIONS];
     int orders;
@@ -74,10 +74,10 @@ close_connection(connection *c)
 }
 
 static void
-close_way(relay *self, size_t w)
+close_route(relay *self, size_t w)
 {
     for (size_t i = 0; i < CONNECTIONS; i++)
-        if (self->connections[i].used && self->connections[i].way == w)
+        if (self->connections[i].used && self->connections[i].route == w)
             close_connection(&self->connections[i]);
 }
 
@@ -94,7 +94,7 @@ open_end(end *e, int fd)
 
 /* Returns -1 if the connection fails. */
 static int
-connect_onward(const way *w)
+connect_onward(const route *w)
 {
     const struct sockaddr_in to = { .sin_family = AF_INET,
                                     .sin_addr.s_addr = htonl(INADDR_LOOPBACK),
@@ -110,19 +110,20 @@ connect_onward(const way *w)
 static void
 accept_connection(relay *self, size_t w)
 {
-    int from = accept(self->ways[w].at.listener, NULL, NULL), onward;
+    int from = accept(self->routes[w].at.listener, NULL, NULL), onward;
     connection *c = self->connections;
 
     while (c < self->connections + CONNECTIONS && c->used)
         c++;
     if (from < 0)
         return;
-    if (c == self->connections + CONNECTIONS || (self->ways[w].faulty && self->ways[w].order.fault == RELAY_CUT) ||
-        (onward = connect_onward(&self->ways[w])) < 0) {
+    if (c == self->connections + CONNECTIONS ||
+        (self->routes[w].faulty && self->routes[w].order.fault == RELAY_CUT) ||
+        (onward = connect_onward(&self->routes[w])) < 0) {
         close(from);
         return;
     }
-    *c = (connection){ .used = 1, .way = w };
+    *c = (connection){ .used = 1, .route = w };
     open_end(&c->ends[0], from);
     open_end(&c->ends[1], onward);
 }
@@ -131,7 +132,7 @@ accept_connection(relay *self, size_t w)
 
 /* When a piece may arrive: never before the one in front of it. */
 static double
-due_time(const relay *self, const way *w, const end *to, size_t len)
+due_time(const relay *self, const route *w, const end *to, size_t len)
 {
     double late = w->faulty && w->order.fault == RELAY_DELAY ? w->order.amount : 0;
     double takes = w->faulty && w->order.fault == RELAY_THROTTLE ? (double)len / w->order.amount : 0;
@@ -140,7 +141,7 @@ due_time(const relay *self, const way *w, const end *to, size_t len)
 }
 
 static void
-corrupt(way *w, piece *p)
+corrupt(route *w, piece *p)
 {
     size_t every = (size_t)w->order.amount;
 
@@ -150,7 +151,7 @@ corrupt(way *w, piece *p)
 }
 
 static void
-record_and_repeat(way *w, piece *p)
+record_and_repeat(route *w, piece *p)
 {
     const size_t len = p->len < PIECE - w->recorded ? p->len : PIECE - w->recorded;
 
@@ -165,7 +166,7 @@ record_and_repeat(way *w, piece *p)
 static void
 take_bytes(relay *self, connection *c, int from)
 {
-    way *w = &self->ways[c->way];
+    route *w = &self->routes[c->route];
     end *to = &c->ends[!from];
     piece *p = malloc(sizeof *p + PIECE);
     ssize_t got = p != NULL ? read(c->ends[from].fd, p->bytes, PIECE) : -1;
@@ -232,7 +233,7 @@ take_order(relay *self)
 
     self->taken += got == sizeof o;
     for (size_t i = 0; got == sizeof o && i < self->count; i++) {
-        way *w = &self->ways[i];
+        route *w = &self->routes[i];
 
         if (w->at.from != o.from || w->at.to != o.to)
             continue;
@@ -241,7 +242,7 @@ take_order(relay *self)
         w->until = self->now + o.seconds;
         w->passed = 0;
         if (o.fault == RELAY_CUT)
-            close_way(self, i);
+            close_route(self, i);
         if (o.fault == RELAY_REPLAY && w->replayer == 0 && (w->replayer = connect_onward(w)) >= 0)
             send(w->replayer, w->recording, w->recorded, MSG_NOSIGNAL);
     }
@@ -255,7 +256,7 @@ end_faults(relay *self)
     int ended = 0, left = 0;
 
     for (size_t i = 0; i < self->count; i++) {
-        way *w = &self->ways[i];
+        route *w = &self->routes[i];
 
         if (w->faulty && w->until <= self->now) {
             w->faulty = 0;
@@ -271,20 +272,20 @@ end_faults(relay *self)
 static int
 stalls(const relay *self, const connection *c)
 {
-    const way *w = &self->ways[c->way];
+    const route *w = &self->routes[c->route];
 
     return w->faulty && w->order.fault == RELAY_STALL;
 }
 
 /* Milliseconds until something is due by itself. */
 static int
-patience(const relay *self)
+poll_timeout(const relay *self)
 {
     double until = self->now + 60;
 
     for (size_t i = 0; i < self->count; i++)
-        if (self->ways[i].faulty)
-            until = fmin(until, self->ways[i].until);
+        if (self->routes[i].faulty)
+            until = fmin(until, self->routes[i].until);
     for (const connection *c = self->connections; c < self->connections + CONNECTIONS; c++)
         for (int side = 0; c->used && !stalls(self, c) && side < 2; side++)
             if (c->ends[side].first != NULL && c->ends[side].first->due > self->now)
@@ -293,7 +294,7 @@ patience(const relay *self)
 }
 
 static struct pollfd
-watch(const relay *self, const connection *c, int side)
+poll_entry(const relay *self, const connection *c, int side)
 {
     const end *e = &c->ends[side], *other = &c->ends[!side];
     struct pollfd p = { .fd = -1 };
@@ -318,14 +319,15 @@ attend(relay *self, connection *c, int side, short events)
 }
 
 void
-relay_run(const relay_way *ways, size_t count, int orders, void (*calm)(void *user, size_t orders), void *user)
+relay_run(const relay_route *routes, size_t count, int orders, void (*on_faults_over)(void *user, size_t orders),
+          void *user)
 {
-    static struct pollfd p[1 + WAYS + 2 * CONNECTIONS];
+    static struct pollfd p[1 + ROUTES + 2 * CONNECTIONS];
     relay *self = calloc(1, sizeof *self);
-    int open = self != NULL && count <= WAYS;
+    int open = self != NULL && count <= ROUTES;
 
     for (size_t i = 0; open && i < count; i++)
-        self->ways[i].at = ways[i];
+        self->routes[i].at = routes[i];
     if (open) {
         self->count = count;
         self->orders = orders;
@@ -334,14 +336,14 @@ relay_run(const relay_way *ways, size_t count, int orders, void (*calm)(void *us
         self->now = p2pi_clock();
         p[0] = (struct pollfd){ .fd = orders, .events = POLLIN };
         for (size_t i = 0; i < count; i++)
-            p[1 + i] = (struct pollfd){ .fd = ways[i].listener, .events = POLLIN };
+            p[1 + i] = (struct pollfd){ .fd = routes[i].listener, .events = POLLIN };
         for (size_t i = 0; i < 2 * CONNECTIONS; i++)
-            p[1 + count + i] = watch(self, &self->connections[i / 2], (int)(i % 2));
-        if (poll(p, 1 + count + 2 * CONNECTIONS, patience(self)) < 0 && errno != EINTR)
+            p[1 + count + i] = poll_entry(self, &self->connections[i / 2], (int)(i % 2));
+        if (poll(p, 1 + count + 2 * CONNECTIONS, poll_timeout(self)) < 0 && errno != EINTR)
             break;
         self->now = p2pi_clock();
         if (end_faults(self))
-            calm(user, self->taken);
+            on_faults_over(user, self->taken);
         if (p[0].revents)
             open = take_order(self);
         for (size_t i = 0; i < 2 * CONNECTIONS; i++)

@@ -1,6 +1,6 @@
 /*
  * What networks do to connections, on purpose: a process that forwards TCP connections and can delay, throttle,
- * stall, cut, truncate and corrupt them. Every way from a node to a neighbour has a port of its own at the relay.
+ * stall, cut, truncate and corrupt them. Every route from a node to a neighbour has a port of its own at the relay.
  */
 #ifndef RELAY_H
 #define RELAY_H
@@ -12,7 +12,7 @@ typedef enum {
     RELAY_NOTHING,  /* what there was is over */
     RELAY_DELAY,    /* bytes are late by `amount` seconds */
     RELAY_THROTTLE, /* `amount` bytes pass in a second */
-    RELAY_STALL,    /* nothing passes, and nobody is told */
+    RELAY_STALL,    /* nothing passes, and no end is notified */
     RELAY_CUT,      /* connections end, and new ones end at once */
     RELAY_TRUNCATE, /* half of what comes next passes, then its connection ends */
     RELAY_CORRUPT,  /* one byte in `amount` is changed */
@@ -20,7 +20,7 @@ typedef enum {
     RELAY_REPLAY /* an attack: bytes are sent twice, and a new connection repeats the start of the first one */
 } relay_fault;
 
-/** A fault on the way from one node to another, for so many seconds; it takes the place of one that is still there.
+/** A fault on the route from one node to another, for so many seconds; it takes the place of one that is still there.
  */
 typedef struct {
     uint32_t from, to;
@@ -32,14 +32,15 @@ typedef struct {
     uint32_t from, to;
     int listener;  /* listening socket, owned by the relay from now */
     uint16_t port; /* of 127.0.0.1, where its connections lead */
-} relay_way;
+} relay_route;
 
 /**
- * Forward until nobody can send orders any more.
+ * Forward until the pipe of the orders is closed.
  *
  * @param orders end of a pipe on which relay_order come, each written in one piece.
- * @param calm   called when the last fault is over, with the number of orders that have come.
+ * @param on_faults_over   called when the last fault is over, with the number of orders that have come.
  */
-void relay_run(const relay_way *ways, size_t count, int orders, void (*calm)(void *user, size_t orders), void *user);
+void relay_run(const relay_route *routes, size_t count, int orders, void (*on_faults_over)(void *user, size_t orders),
+               void *user);
 
 #endif

@@ -137,14 +137,14 @@ record(size_t neighbour, const p2pi_packet *packet)
 }
 
 static int
-forwards_seals(const struct recording *r, const p2pi_header *h)
+forwards_digests(const struct recording *r, const p2pi_header *h)
 {
-    p2pi_signed_digest seals[P2PI_SIGNED_DIGESTS_MAX];
+    p2pi_signed_digest records[P2PI_SIGNED_DIGESTS_MAX];
     size_t count;
 
     return h->kind == P2PI_SIGNED_DIGESTS &&
-           p2pi_signed_digests_read(r->bytes + P2PI_HEADER_BYTES, h->payload, SIZE_MAX, seals, &count) == P2P_OK &&
-           seals->rank != h->sender;
+           p2pi_signed_digests_read(r->bytes + P2PI_HEADER_BYTES, h->payload, SIZE_MAX, records, &count) == P2P_OK &&
+           records->rank != h->sender;
 }
 
 /* The tape runs backwards, so the messages of this session come before the hello of the earlier one. */
@@ -158,7 +158,7 @@ play_back(spoiler *self, size_t neighbour, const p2pi_header *now)
 
         p2pi_header_read(&h, r->bytes, r->len);
         if (r->neighbour != neighbour ||
-            (now->round != self->from && !(h.round == now->round && forwards_seals(r, &h))))
+            (now->round != self->from && !(h.round == now->round && forwards_digests(r, &h))))
             continue;
         packet = copy(&self->base, &(p2pi_packet){ r->bytes, r->len });
         h.session = now->round == self->from ? h.session : now->session;

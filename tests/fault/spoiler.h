@@ -7,7 +7,7 @@
 typedef enum {
     SPOIL_NOTHING,
     SPOIL_HEADER,    /* random bytes in the header */
-    SPOIL_LENGTH,    /* a header that tells another length */
+    SPOIL_LENGTH,    /* a header that declares another length */
     SPOIL_ROUND,     /* far ahead of its time */
     SPOIL_DIMENSION, /* 2^40 entries */
     SPOIL_NAN,       /* all ones */
@@ -15,7 +15,7 @@ typedef enum {
     SPOIL_FLOOD,     /* as many copies as the link takes */
     SPOILS,
     SPOIL_RECORD,  /* all messages are put on the tape */
-    SPOIL_PLAYBACK /* old seals of other nodes are forwarded as new; then the whole tape is sent as it is */
+    SPOIL_PLAYBACK /* old signed digests of other nodes are forwarded as new; then the whole tape is sent as it is */
 } spoil;
 
 /** Make an empty tape, which the processes that start later share. */

@@ -8,9 +8,9 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
-/* What every message must have to be looked at, and the fuzzer cannot find. */
+/* Set the fields that a message needs to be read, and that the fuzzer cannot find. */
 static void
-seal(const p2pi_packet *own, uint32_t sender, message *l)
+repair_header(const p2pi_packet *own, uint32_t sender, message *l)
 {
     p2pi_header h = { .kind = l->packet->bytes[5] };
     uint8_t fixed[P2PI_HEADER_BYTES];
@@ -44,7 +44,7 @@ write_message(post_office *office, const p2pi_packet *own, unsigned how, const u
     if (hello)
         memcpy(l.packet->bytes + P2PI_HEADER_BYTES, own->bytes + P2PI_HEADER_BYTES, whole - P2PI_HEADER_BYTES);
     if (!(how & WIRE_RAW) && whole >= P2PI_HEADER_BYTES && !p2pi_header_is_short(l.packet->bytes, whole))
-        seal(own, l.from, &l);
+        repair_header(own, l.from, &l);
     return l;
 }
 
@@ -61,20 +61,20 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
         abort();
     hello = office_take(&office, 0);
     while (len >= WIRE_FRONT) {
-        const size_t said = bytes[1] | (size_t)bytes[2] << 8,
-                     there = said < len - WIRE_FRONT ? said : len - WIRE_FRONT;
-        message l = write_message(&office, hello.packet, bytes[0], bytes + WIRE_FRONT, there);
+        const size_t declared = bytes[1] | (size_t)bytes[2] << 8,
+                     available = declared < len - WIRE_FRONT ? declared : len - WIRE_FRONT;
+        message l = write_message(&office, hello.packet, bytes[0], bytes + WIRE_FRONT, available);
 
         office_wait(&office, office.now + (bytes[0] >> WIRE_TIME) * WIRE_TICK);
         office_deliver(&office, &l);
         while (office.count > 0) {
             l = office_take(&office, 0);
-            office_tear(&l);
+            office_discard(&l);
         }
-        bytes += WIRE_FRONT + there;
-        len -= WIRE_FRONT + there;
+        bytes += WIRE_FRONT + available;
+        len -= WIRE_FRONT + available;
     }
-    office_tear(&hello);
+    office_discard(&hello);
     office_close(&office);
     return 0;
 }

@@ -1,5 +1,5 @@
 /*
- * Seeds for fuzz_wire: wire_seeds FOLDER writes FOLDER/rounds, what node 1 hears until some rounds have passed, and
+ * Seeds for fuzz_wire: wire_seeds FOLDER writes FOLDER/rounds, the messages to node 1 in the first rounds, and
  * FOLDER/return, the same when node 0 is started again in between.
  */
 #include "fuzz_wire.h"

@@ -154,7 +154,7 @@ advance(lockstep *self, size_t i)
 
     while ((st = p2pi_engine_next(self->engines[i], &task)) == P2P_OK && task.kind == P2PI_TASK_SEND)
         keep(&self->sent[i], &task, degree);
-    if (task.kind == P2PI_TASK_MEET)
+    if (task.kind == P2PI_TASK_PAIR)
         keep(&self->sent[i], &task, degree);
     self->sent[i].listens = task.kind == P2PI_TASK_LISTEN;
     bits += p2pi_engine_counts(self->engines[i]).bits_nominal;
@@ -218,8 +218,9 @@ meet(lockstep *self, uint32_t round, uint32_t t)
     if ((st = lockstep_begin(self, i, round)) != P2P_OK)
         return st;
     asks = self->sent[i].message;
-    if ((st = p2pi_engine_meet(self->engines[j], 0.5, asks[0].bytes, asks[0].len, self->answer, &len)) != P2P_OK ||
-        (st = p2pi_engine_settle(self->engines[i], self->answer, len)) != P2P_OK)
+    if ((st = p2pi_engine_pair_reply(self->engines[j], 0.5, asks[0].bytes, asks[0].len, self->answer, &len)) !=
+            P2P_OK ||
+        (st = p2pi_engine_pair_finish(self->engines[i], self->answer, len)) != P2P_OK)
         return st;
     return advance(self, i);
 }
@@ -244,7 +245,7 @@ lockstep_round(lockstep *self, uint32_t round)
 {
     p2p_status st = P2P_OK;
 
-    if (p2pi_engine_traits_of(self->engines[0])->meets)
+    if (p2pi_engine_traits_of(self->engines[0])->pairwise)
         return meetings(self, round);
     for (size_t i = 0; i < self->count && st == P2P_OK; i++)
         st = lockstep_begin(self, i, round);

@@ -88,7 +88,7 @@ START_TEST(a_byzantine_site_cannot_hold_back_a_restarted_one)
 }
 END_TEST
 
-/* Each site has one neighbour in the other half of the cube. The slow half falls behind, and can confirm no skip. */
+/* Each site has one neighbour in the other half of the cube. The slow half lags, and can confirm no skip. */
 START_TEST(a_sparse_robust_swarm_merges_after_a_partition)
 {
     static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, 1 };

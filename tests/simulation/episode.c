@@ -35,7 +35,7 @@ find_target(const recipe *r, double *target)
 }
 
 static int
-is_calm(const episode *self)
+faults_are_over(const episode *self)
 {
     (void)self;
     return faults_over();
@@ -114,7 +114,7 @@ live(episode *self)
 {
     p2p_status st;
 
-    if ((st = await(self, is_calm, INFINITY, "outlast the faults")) != P2P_OK ||
+    if ((st = await(self, faults_are_over, INFINITY, "outlast the faults")) != P2P_OK ||
         (st = await(self, is_connected, 24, "reconnect")) != P2P_OK || (st = converge(self)) != P2P_OK)
         return st;
     self->world.stop = 1;

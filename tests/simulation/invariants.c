@@ -204,7 +204,7 @@ check_state(const world *w, const p2pi_machine *m)
     return st;
 }
 
-/* References and duals change only when a hop begins or an edge changes. Most events are ticks and signs of life. */
+/* References and duals change only when a hop begins or an edge changes. Most events are ticks and heartbeats. */
 p2p_status
 invariants_check(const world *w, size_t site)
 {
@@ -251,7 +251,7 @@ invariants_describe(const world *w)
             if (e->standing != P2PI_LIVE || p2pi_inbox_waits(m->inbox, i))
                 p2pi_node_log(&m->node, 3,
                               "at the end: lacks node %u: met %d, standing %d, restore %d, attempt %u: %s",
-                              m->node.near.peers[i], p2pi_handshake_met(m->handshake, i), (int)e->standing,
+                              m->node.near.peers[i], p2pi_handshake_is_done(m->handshake, i), (int)e->standing,
                               (int)e->restore, e->attempt, e->why);
         }
     }

@@ -27,7 +27,7 @@ struct p2pi_means {
     size_t nodes;
     uint32_t number;     /* of the last mean that this node has begun */
     uint64_t position;   /* of this mean */
-    uint64_t asked;      /* position of the last call of the program */
+    uint64_t called_at;  /* position of the last call of the program */
     int open, stale;     /* the program waits for this mean; it did so at the last tick, too */
     int overdue;         /* it did so at the last two ticks */
     uint64_t shortfalls; /* means with too few contributions */
@@ -75,18 +75,17 @@ static p2p_status
 store(p2pi_means *self, uint32_t rank, uint32_t number, uint64_t position, const double *values, size_t count)
 {
     contribution *c = &self->of[2 * rank + number % 2];
-    double *storage = c->values;
+    double *copy = c->values;
 
     for (size_t k = 0; k < count; k++)
         if (!(fabs(values[k]) <= largest))
             return p2p_fail(P2P_EINVAL, "mean: value %zu is %g: expected -%g to %g", k, values[k], largest, largest);
     if (number <= c->number)
         return P2P_OK;
-    if (count > c->count && (storage = realloc(storage, count * sizeof *storage)) == NULL)
-        return p2pi_fail_memory("mean", count * sizeof *storage);
-    *c = (contribution){
-        number, (uint32_t)count, position, c->unsent, memcpy(storage, values, count * sizeof *storage), 0
-    };
+    if (count > c->count && (copy = realloc(copy, count * sizeof *copy)) == NULL)
+        return p2pi_fail_memory("mean", count * sizeof *copy);
+    *c =
+        (contribution){ number, (uint32_t)count, position, c->unsent, memcpy(copy, values, count * sizeof *copy), 0 };
     if (rank == self->node->rank || self->node->layout->figures.diameter > 1)
         mark_unsent(self, c);
     return P2P_OK;
@@ -225,7 +224,7 @@ is_taken(const p2pi_means *self, uint32_t number, uint64_t position)
 int
 p2pi_means_blocks(const p2pi_means *self, uint64_t position)
 {
-    return self->open && self->asked == position && !is_complete(self);
+    return self->open && self->called_at == position && !is_complete(self);
 }
 
 int
@@ -268,7 +267,7 @@ p2pi_means_get(p2pi_means *self, uint64_t position, double *values, size_t count
     if (self->node->tolerated > 0 && self->node->layout->figures.diameter > 1)
         return p2p_fail(P2P_ENOTSUP, "mean with aggregator %s: expected topology complete",
                         self->node->values->aggregator.s);
-    self->asked = position;
+    self->called_at = position;
     while (needs_number(self, position))
         if ((st = begin(self, next_number(self), position, values, count)) != P2P_OK)
             return st;

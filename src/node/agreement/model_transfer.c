@@ -127,11 +127,11 @@ p2pi_model_transfer_round(const p2pi_model_transfer *self)
 }
 
 size_t
-p2pi_model_transfer_kept_most(const p2pi_node_state *node)
+p2pi_model_transfer_kept_max(const p2pi_node_state *node)
 {
-    const uint64_t most = 65536 + 4 * (uint64_t)model_bytes(node);
+    const uint64_t maximum = 65536 + 4 * (uint64_t)model_bytes(node);
 
-    return most < 1 << 30 ? (size_t)most : 1 << 30;
+    return maximum < 1 << 30 ? (size_t)maximum : 1 << 30;
 }
 
 p2p_status
@@ -139,9 +139,9 @@ p2pi_model_transfer_keep(p2pi_model_transfer *self, const void *bytes, size_t le
 {
     void *kept = self->kept;
 
-    if (len > p2pi_model_transfer_kept_most(self->node))
+    if (len > p2pi_model_transfer_kept_max(self->node))
         return p2p_fail(P2P_EINVAL, "kept data of %zu bytes: expected at most %zu", len,
-                        p2pi_model_transfer_kept_most(self->node));
+                        p2pi_model_transfer_kept_max(self->node));
     if (len > self->kept_len && (kept = realloc(kept, len)) == NULL)
         return p2pi_fail_memory("kept data", len);
     if (len > 0 && bytes != NULL)
@@ -204,10 +204,10 @@ p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own
 }
 
 void
-p2pi_model_transfer_ask(p2pi_model_transfer *self, size_t i)
+p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i)
 {
     if (is_needed(self, i))
-        p2pi_outbox_control(self->outbox, i, P2PI_WANT, 0, NULL, 0);
+        p2pi_outbox_control(self->outbox, i, P2PI_MODEL_REQUEST, 0, NULL, 0);
 }
 
 /* A session gets at most one model in a round-timeout, because requests are repeated while it travels. */
@@ -293,7 +293,7 @@ squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
 p2pi_change
 p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
 {
-    const size_t bytes = model_bytes(self->node), most = bytes + p2pi_model_transfer_kept_most(self->node);
+    const size_t bytes = model_bytes(self->node), maximum = bytes + p2pi_model_transfer_kept_max(self->node);
 
     if (!is_needed(self, message->from))
         return P2PI_NO_CHANGE;
@@ -301,9 +301,9 @@ p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
         self->deferred_at = self->node->now;
         return P2PI_NO_CHANGE;
     }
-    if (message->header.payload < bytes || message->header.payload > most)
+    if (message->header.payload < bytes || message->header.payload > maximum)
         return p2pi_because(P2PI_INVALID, "a model of %zu bytes: expected %zu to %zu", message->header.payload, bytes,
-                            most);
+                            maximum);
     if (!isfinite(squared_norm(self, message->payload)))
         return p2pi_because(P2PI_INVALID, "a model with an entry that is not finite, or too large to be squared");
     memcpy(self->chosen != NULL ? self->chosen : self->own, message->payload, bytes);
@@ -378,11 +378,10 @@ static int
 must_wait(p2pi_model_transfer *self, size_t doubted)
 {
     const p2pi_description *v = self->node->values;
-    const double patience = fmin(doubted > 0 ? v->round_timeout : INFINITY, v->connect_timeout / 2);
+    const double timeout = fmin(doubted > 0 ? v->round_timeout : INFINITY, v->connect_timeout / 2);
     size_t missing = self->first != P2PI_NOBODY && self->received == 0;
 
-    if (self->first != P2PI_NOBODY &&
-        (self->received > 2 * doubted || self->node->now - self->deferred_at > patience))
+    if (self->first != P2PI_NOBODY && (self->received > 2 * doubted || self->node->now - self->deferred_at > timeout))
         return 0;
     for (size_t i = 0; i < self->node->near.degree; i++)
         missing += (size_t)is_expected(self, i, doubted);

@@ -2,9 +2,9 @@
  * The model at which a node starts, and the data that its program keeps with it (p2p_node_keep).
  *
  * If the nodes have different x_0, each node copies the model of its parent in the spanning tree. A node that joins
- * copies the iterate of one neighbour. It sends WANT messages until it gets a MODEL: the vector, then the kept data.
- * Within a round, the parts of an iterate can be from two rounds. The neighbour then replies with an empty MODEL, which
- * keeps the node waiting, and sends the iterate after its round.
+ * copies the iterate of one neighbour. It sends MODEL_REQUEST messages until it gets a MODEL: the vector, then the
+ * kept data. Within a round, the parts of an iterate can be from two rounds. The neighbour then replies with an empty
+ * MODEL, which keeps the node waiting, and sends the iterate after its round.
  *
  * If the aggregator tolerates f > 0 Byzantine nodes, a node takes the median of each entry over at least 2 f + 1
  * models, so that f + 1 of them bound it from each side. Kept data must be equal at f + 1 neighbours. A node with only
@@ -33,9 +33,9 @@ double p2pi_model_transfer_digest(const p2pi_model_transfer *self);
  * a valid model may overwrite x_0 of this node, which saves a vector. P2P_ENOMEM.
  */
 p2p_status p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own);
-/** Send a WANT to a neighbour, if its model is needed. */
-void p2pi_model_transfer_ask(p2pi_model_transfer *self, size_t i);
-/** Record a WANT, for p2pi_model_transfer_serve. */
+/** Send a MODEL_REQUEST to a neighbour, if its model is needed. */
+void p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i);
+/** Record a MODEL_REQUEST, for p2pi_model_transfer_serve. */
 void p2pi_model_transfer_note_request(p2pi_model_transfer *self, const p2pi_node_message *message);
 /** Process a MODEL. */
 p2pi_change p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message);
@@ -47,13 +47,13 @@ p2p_view p2pi_model_transfer_start(const p2pi_model_transfer *self, int own);
 uint32_t p2pi_model_transfer_round(const p2pi_model_transfer *self);
 /** Reply to the requests for which the model is known. iterate has no data before the rounds. */
 void p2pi_model_transfer_serve(p2pi_model_transfer *self, p2p_view iterate);
-/** Reply to a WANT that the model will come later. */
+/** Reply to a MODEL_REQUEST that the model will come later. */
 void p2pi_model_transfer_defer(p2pi_model_transfer *self, size_t i);
 /** Release all vectors and packets. The kept data remain. */
 void p2pi_model_transfer_clear(p2pi_model_transfer *self);
 
 /** Maximum bytes of kept data. */
-size_t p2pi_model_transfer_kept_most(const p2pi_node_state *node);
+size_t p2pi_model_transfer_kept_max(const p2pi_node_state *node);
 /** Replace the kept data. bytes NULL: the caller writes them. P2P_EINVAL: too long. P2P_ENOMEM. */
 p2p_status p2pi_model_transfer_keep(p2pi_model_transfer *self, const void *bytes, size_t len);
 void *p2pi_model_transfer_kept(const p2pi_model_transfer *self, size_t *len);

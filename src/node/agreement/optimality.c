@@ -7,22 +7,22 @@
 #include <math.h>
 #include <string.h>
 
-enum { NO_WAVE, PLAN, ITERATES, POINT, GRADIENTS };
+enum { NO_WAVE, SCHEDULE, ITERATES, POINT, GRADIENTS };
 
-/* A time is 2^32 round + hop. The time at which a plan was made and its leader identify a check. */
+/* A time is 2^32 round + hop. The time at which a schedule was made and its leader identify a check. */
 typedef struct {
-    uint64_t made, previous; /* times of this plan and of the plan that gave `bound` */
+    uint64_t made, previous; /* times of this schedule and of the schedule that gave `bound` */
     double bound;            /* NaN: none */
     double value;            /* f at the point of the bound */
     uint32_t nodes;          /* whose data the bound includes */
     uint32_t leader, parent; /* ranks */
     uint32_t delay;          /* hops that are left */
-} plan;
+} schedule;
 
-/* The payload of a CHECK message. In all waves except PLAN, a vector follows. */
+/* The payload of a CHECK message. In all waves except SCHEDULE, a vector follows. */
 typedef struct {
     uint64_t wave, sent;
-    plan plan;
+    schedule schedule;
     p2pi_evidence evidence;
 } payload;
 _Static_assert(sizeof(payload) == 120, "a message has no padding");
@@ -31,10 +31,10 @@ enum { NO_CHILD, CHILD, AWAITED_CHILD };
 
 /* The state has no pointers, so that a checkpoint can copy it. The point, the sum and the roles follow it. */
 typedef struct {
-    plan plan;
+    schedule schedule;
     uint32_t wave, unsent; /* the last wave that has reached this node; the wave to send in the next hop */
     uint32_t adding;       /* the sum of this wave is not complete */
-    uint32_t has_point;    /* the point is that of plan.bound */
+    uint32_t has_point;    /* the point is that of schedule.bound */
     uint64_t hops, copied; /* hops so far; hops before the iterate was copied */
     double bound, nodes;   /* for reports */
     p2pi_evidence evidence;
@@ -113,7 +113,7 @@ time_of(const p2pi_optimality *self, size_t hop)
 static void
 send_to(p2pi_optimality *self, size_t i, const payload *m)
 {
-    const size_t bytes = m->wave == PLAN ? 0 : vector_bytes(self);
+    const size_t bytes = m->wave == SCHEDULE ? 0 : vector_bytes(self);
     const p2pi_header header = p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, sizeof *m + bytes);
     p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &header, NULL);
 
@@ -127,7 +127,7 @@ send_to(p2pi_optimality *self, size_t i, const payload *m)
 static int
 is_parent(const p2pi_optimality *self, size_t i)
 {
-    return self->node->near.peers[i] == self->s->plan.parent;
+    return self->node->near.peers[i] == self->s->schedule.parent;
 }
 
 void
@@ -137,8 +137,8 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
 
     for (size_t i = 0; wave != NO_WAVE && i < self->node->near.degree; i++)
         if (p2pi_takes_part(self->node, i) &&
-            (wave == PLAN || (wave == POINT ? self->role[i] != NO_CHILD : is_parent(self, i))))
-            send_to(self, i, &(payload){ wave, time_of(self, hop), self->s->plan, self->s->evidence });
+            (wave == SCHEDULE || (wave == POINT ? self->role[i] != NO_CHILD : is_parent(self, i))))
+            send_to(self, i, &(payload){ wave, time_of(self, hop), self->s->schedule, self->s->evidence });
     self->s->unsent = NO_WAVE;
 }
 
@@ -159,10 +159,10 @@ is_in_range(const payload *m, size_t n)
 {
     const p2pi_evidence *e = &m->evidence;
 
-    return m->wave >= PLAN && m->wave <= GRADIENTS && m->plan.made < m->sent && !(m->plan.bound < 0) &&
-           m->plan.nodes <= n && m->plan.leader < n && m->plan.parent < n && e->nodes >= 0 && e->nodes <= (double)n &&
-           e->smoothness >= 0 && e->convexity >= 0 && isfinite(e->convexity) && e->radius >= 0 && e->rounding >= 0 &&
-           e->spread >= 0;
+    return m->wave >= SCHEDULE && m->wave <= GRADIENTS && m->schedule.made < m->sent && !(m->schedule.bound < 0) &&
+           m->schedule.nodes <= n && m->schedule.leader < n && m->schedule.parent < n && e->nodes >= 0 &&
+           e->nodes <= (double)n && e->smoothness >= 0 && e->convexity >= 0 && isfinite(e->convexity) &&
+           e->radius >= 0 && e->rounding >= 0 && e->spread >= 0;
 }
 
 p2pi_change
@@ -176,8 +176,8 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
     if (len != sizeof m && len != full)
         return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected %zu or %zu", len, sizeof m, full);
     m = unpack(self, message->packet);
-    if (!is_in_range(&m, p2p_swarm_size(self->node->swarm)) || (m.wave == PLAN) != (len == sizeof m) ||
-        (m.wave != PLAN && p2p_vec_first_nonfinite(p2p_view_of(self->work)) < self->work.dim))
+    if (!is_in_range(&m, p2p_swarm_size(self->node->swarm)) || (m.wave == SCHEDULE) != (len == sizeof m) ||
+        (m.wave != SCHEDULE && p2p_vec_first_nonfinite(p2p_view_of(self->work)) < self->work.dim))
         return p2pi_because(P2PI_INVALID, "check with a number that is out of range");
     if (kept[0] != NULL) {
         p2pi_packet_release(self->node, &kept[1]);
@@ -188,10 +188,10 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
     return overflows ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
 }
 
-/* ---- plans */
+/* ---- schedules */
 
 static int
-ends_run(const p2pi_optimality *self, const plan *p)
+ends_run(const p2pi_optimality *self, const schedule *p)
 {
     return p->bound <= self->node->values->tolerance;
 }
@@ -199,41 +199,41 @@ ends_run(const p2pi_optimality *self, const plan *p)
 static int
 is_ending(const p2pi_optimality *self)
 {
-    return self->s->wave == PLAN && ends_run(self, &self->s->plan);
+    return self->s->wave == SCHEDULE && ends_run(self, &self->s->schedule);
 }
 
 static int
-wins(const p2pi_optimality *self, const plan *p)
+wins(const p2pi_optimality *self, const schedule *p)
 {
-    const plan *own = &self->s->plan;
+    const schedule *own = &self->s->schedule;
 
     return !is_ending(self) && (self->s->wave == NO_WAVE || ends_run(self, p) || p->made > own->made ||
                                 (p->made == own->made && p->leader < own->leader));
 }
 
 static void
-adopt(p2pi_optimality *self, plan p, uint32_t parent)
+adopt(p2pi_optimality *self, schedule p, uint32_t parent)
 {
     state *s = self->s;
 
-    s->has_point = s->wave == GRADIENTS && p.previous == s->plan.made && p.leader == s->plan.leader;
+    s->has_point = s->wave == GRADIENTS && p.previous == s->schedule.made && p.leader == s->schedule.leader;
     if (s->has_point && !isnan(p.bound)) {
         s->bound = p.bound;
         s->nodes = p.nodes;
     }
-    s->plan = p;
-    s->plan.parent = parent;
-    s->wave = s->unsent = PLAN;
+    s->schedule = p;
+    s->schedule.parent = parent;
+    s->wave = s->unsent = SCHEDULE;
     s->adding = 0;
     memset(self->role, NO_CHILD, self->node->near.degree);
 }
 
-/* A plan needs one hop more than the diameter, because a node learns its children from their copies of the plan. */
+/* A schedule needs one hop more than the diameter, because a node learns its children from their copies of it. */
 static void
 lead(p2pi_optimality *self, uint64_t now, double bound, double delay)
 {
     const uint32_t diameter = self->node->graph.diameter;
-    plan p = { now, self->s->plan.made, bound, .leader = self->node->rank };
+    schedule p = { now, self->s->schedule.made, bound, .leader = self->node->rank };
 
     if (!isnan(bound)) {
         p.nodes = (uint32_t)self->s->evidence.nodes;
@@ -312,7 +312,7 @@ completes(p2pi_optimality *self)
 
     if (!s->adding || memchr(self->role, AWAITED_CHILD, self->node->near.degree) != NULL)
         return 0;
-    if (s->plan.parent == self->node->rank)
+    if (s->schedule.parent == self->node->rank)
         return 1;
     s->adding = 0;
     s->unsent = s->wave;
@@ -337,11 +337,11 @@ apply(p2pi_optimality *self, size_t i, const payload *m, p2p_view x)
 {
     state *s = self->s;
 
-    if (m->wave == PLAN && wins(self, &m->plan))
-        adopt(self, m->plan, self->node->near.peers[i]);
-    if (m->plan.made != s->plan.made || m->plan.leader != s->plan.leader)
+    if (m->wave == SCHEDULE && wins(self, &m->schedule))
+        adopt(self, m->schedule, self->node->near.peers[i]);
+    if (m->schedule.made != s->schedule.made || m->schedule.leader != s->schedule.leader)
         return P2P_OK;
-    if (m->wave == PLAN && s->wave == PLAN && m->plan.parent == self->node->rank)
+    if (m->wave == SCHEDULE && s->wave == SCHEDULE && m->schedule.parent == self->node->rank)
         self->role[i] = CHILD;
     else if (m->wave == POINT && s->wave == ITERATES && is_parent(self, i))
         return evaluate(self, p2p_view_of(self->work), x);
@@ -379,12 +379,12 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     const p2p_status st = apply_all(self, now, x);
 
     s->hops++;
-    s->plan.delay -= s->plan.delay > 0;
+    s->schedule.delay -= s->schedule.delay > 0;
     if (st == P2P_OK && completes(self))
         return s->wave == ITERATES ? take_mean(self, x) : conclude(self, now, bits);
     if (s->wave == NO_WAVE)
         lead(self, now, NAN, delay_of(self, bits));
-    else if (s->wave != PLAN && s->hops - s->copied > 4 * ((uint64_t)self->node->graph.diameter + 1))
+    else if (s->wave != SCHEDULE && s->hops - s->copied > 4 * ((uint64_t)self->node->graph.diameter + 1))
         lead(self, now, NAN, 0);
     return st;
 }
@@ -394,7 +394,7 @@ p2pi_optimality_round(p2pi_optimality *self, p2p_view x)
 {
     state *s = self->s;
 
-    if (s->wave != PLAN || s->plan.delay > 0 || is_ending(self))
+    if (s->wave != SCHEDULE || s->schedule.delay > 0 || is_ending(self))
         return;
     s->copied = s->hops;
     s->evidence = (p2pi_evidence){ .nodes = 1 };
@@ -418,8 +418,8 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
 
     if (self == NULL)
         return (p2pi_verdict){ .bound = NAN, .value = NAN };
-    if (is_ending(self) && self->s->plan.delay == 0)
+    if (is_ending(self) && self->s->schedule.delay == 0)
         end = self->s->has_point ? P2P_END_TOLERANCE : P2P_END_STOPPED;
     return (p2pi_verdict){ self->s->bound, (size_t)self->s->nodes, end,
-                           end == P2P_END_TOLERANCE ? self->s->plan.value : NAN, p2p_view_of(self->point) };
+                           end == P2P_END_TOLERANCE ? self->s->schedule.value : NAN, p2p_view_of(self->point) };
 }

@@ -5,14 +5,15 @@
  * A check runs beside the rounds, and no node waits for it. Its messages precede the vectors of a hop and take effect
  * when that hop is closed, so a run does not depend on timing. A check has four waves:
  *
- *     PLAN       is flooded by a leader. The first sender becomes the parent of a node. The plan has the result of the
+ *     SCHEDULE   is flooded by a leader. The first sender becomes the parent of a node. It has the result of the
  *                previous check, and the number of hops until all nodes copy their iterates, or end.
  *     ITERATES   are added up the tree.
  *     POINT      is their mean, and is sent down the tree.
  *     GRADIENTS  at the point are added up the tree.
  *
- * A node without a plan makes one. So does a node whose check takes too long, because an edge has failed. The newest
- * plan wins, and in a tie the lowest rank. Any node can falsify a sum, so a swarm with a robust aggregator has no checks.
+ * A node without a schedule makes one. So does a node whose check takes too long, because an edge has failed. The
+ * newest schedule wins, and in a tie the lowest rank. Any node can falsify a sum, so a swarm with a robust aggregator
+ * has no checks.
  */
 #ifndef P2PI_OPTIMALITY_H
 #define P2PI_OPTIMALITY_H

@@ -9,7 +9,7 @@ enum {
     VALUE = 40,
     WAIT = 4,
     RECORD = WAIT + 4 + OPTION + VALUE,
-    MOST = P2PI_OPTION_CHANGES_BYTES / RECORD
+    CHANGES_MAX = P2PI_OPTION_CHANGES_BYTES / RECORD
 };
 
 typedef struct {
@@ -18,24 +18,24 @@ typedef struct {
     uint32_t from; /* first round that counts */
     uint32_t version;
     char option[OPTION], value[VALUE]; /* filled with zeros */
-} override;
+} option_change;
 
 struct p2pi_option_changes {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2pi_set_fn *set;
     void *user;
-    int at_once, has_news;
+    int at_once, has_updates;
     size_t count;
-    override table[MOST];
-    uint8_t heard[][P2PI_OPTION_CHANGES_BYTES]; /* last table of each neighbour, if confirmations are needed */
+    option_change table[CHANGES_MAX];
+    uint8_t received[][P2PI_OPTION_CHANGES_BYTES]; /* last table of each neighbour, if confirmations are needed */
 };
 
 p2pi_option_changes *
 p2pi_option_changes_new(const p2pi_node_state *node, p2pi_outbox *outbox, int at_once, p2pi_set_fn *set, void *user)
 {
     p2pi_option_changes *self = p2pi_arena_take(
-        node->arena, sizeof *self + (p2pi_doubted(node) > 0 ? node->near.degree : 0) * sizeof *self->heard);
+        node->arena, sizeof *self + (p2pi_doubted(node) > 0 ? node->near.degree : 0) * sizeof *self->received);
 
     if (self != NULL)
         *self = (p2pi_option_changes){ .node = node, .outbox = outbox, .set = set, .user = user, .at_once = at_once };
@@ -45,28 +45,28 @@ p2pi_option_changes_new(const p2pi_node_state *node, p2pi_outbox *outbox, int at
 /* ---- the table */
 
 static int
-competes(const override *a, const override *b)
+competes(const option_change *a, const option_change *b)
 {
     return a->state != REQUESTED && strcmp(a->option, b->option) == 0;
 }
 
 static int
-is_obsolete(const p2pi_option_changes *self, const override *change)
+is_obsolete(const p2pi_option_changes *self, const option_change *change)
 {
-    for (const override *o = self->table; o < self->table + self->count; o++)
+    for (const option_change *o = self->table; o < self->table + self->count; o++)
         if (competes(o, change) && o->wait == 0 && o->version > change->version)
             return 1;
     return 0;
 }
 
 static void
-merge(p2pi_option_changes *self, const override *change)
+merge(p2pi_option_changes *self, const option_change *change)
 {
-    override *o = self->table;
+    option_change *o = self->table;
 
     while (o < self->table + self->count && !(competes(o, change) && o->version == change->version))
         o++;
-    if (o == self->table + MOST || is_obsolete(self, change))
+    if (o == self->table + CHANGES_MAX || is_obsolete(self, change))
         return;
     if (o == self->table + self->count)
         self->table[self->count++] = *change;
@@ -75,7 +75,7 @@ merge(p2pi_option_changes *self, const override *change)
         o->state = SCHEDULED;
     } else
         return;
-    self->has_news = 1;
+    self->has_updates = 1;
 }
 
 /* Half of the table is reserved for changes that other nodes have requested and this node does not know yet. */
@@ -91,10 +91,10 @@ p2pi_option_changes_request(p2pi_option_changes *self, const char *option, const
         return P2P_EINVAL;
     while (i < self->count && (self->table[i].state != REQUESTED || strcmp(self->table[i].option, option) != 0))
         i++;
-    if (i == self->count && i >= MOST / 2)
+    if (i == self->count && i >= CHANGES_MAX / 2)
         return p2p_fail(P2P_ENOSPC, "option %s: %zu changes are pending: try again after a few rounds", option, i);
     self->count += i == self->count;
-    self->table[i] = (override){ .state = REQUESTED };
+    self->table[i] = (option_change){ .state = REQUESTED };
     strcpy(self->table[i].option, option);
     strcpy(self->table[i].value, value);
     return P2P_OK;
@@ -104,7 +104,7 @@ void
 p2pi_option_changes_apply(p2pi_option_changes *self)
 {
     for (size_t i = self->count; i-- > 0;) {
-        override *o = &self->table[i];
+        option_change *o = &self->table[i];
 
         if (o->state != REQUESTED && is_obsolete(self, o))
             *o = self->table[--self->count];
@@ -121,7 +121,7 @@ p2pi_option_changes_apply(p2pi_option_changes *self)
 void
 p2pi_option_changes_count(p2pi_option_changes *self)
 {
-    for (override *o = self->table; o < self->table + self->count; o++)
+    for (option_change *o = self->table; o < self->table + self->count; o++)
         if (o->wait > 0 && o->from < self->node->round)
             o->wait--;
 }
@@ -133,7 +133,7 @@ p2pi_option_changes_write(const p2pi_option_changes *self, uint8_t bytes[P2PI_OP
 {
     p2pi_writer w = p2pi_writer_of(bytes, P2PI_OPTION_CHANGES_BYTES);
 
-    for (const override *o = self->table; o < self->table + self->count; o++)
+    for (const option_change *o = self->table; o < self->table + self->count; o++)
         if (o->state != REQUESTED && (o->wait == 0 || o->from <= self->node->round)) {
             p2pi_write_uint(&w, o->wait, WAIT);
             p2pi_write_uint(&w, o->version, 4);
@@ -157,13 +157,13 @@ p2pi_option_changes_repeat(p2pi_option_changes *self, size_t i)
 static void
 schedule(p2pi_option_changes *self, size_t i)
 {
-    override change = self->table[i];
+    option_change change = self->table[i];
 
     self->table[i] = self->table[--self->count];
     change.state = SCHEDULED;
     change.from = change.version = self->node->round;
     change.wait = self->at_once ? 0 : self->node->graph.diameter + 1;
-    for (const override *o = self->table; self->at_once && o < self->table + self->count; o++)
+    for (const option_change *o = self->table; self->at_once && o < self->table + self->count; o++)
         if (competes(o, &change) && o->version >= change.version)
             change.version = o->version + 1;
     merge(self, &change);
@@ -175,13 +175,13 @@ p2pi_option_changes_send(p2pi_option_changes *self)
     uint8_t bytes[P2PI_OPTION_CHANGES_BYTES];
 
     for (size_t i = self->count; i-- > 0;) {
-        self->has_news |= self->table[i].wait > 0;
+        self->has_updates |= self->table[i].wait > 0;
         if (self->table[i].state == REQUESTED)
             schedule(self, i);
     }
-    if (self->has_news)
+    if (self->has_updates)
         p2pi_outbox_flood(self->outbox, P2PI_NOBODY, P2PI_SET, bytes, p2pi_option_changes_write(self, bytes));
-    self->has_news = 0;
+    self->has_updates = 0;
 }
 
 /* ---- receiving */
@@ -196,7 +196,7 @@ is_text(const char *text, size_t size)
 }
 
 static p2p_status
-read_record(const p2pi_option_changes *self, const uint8_t *record, override *out)
+read_record(const p2pi_option_changes *self, const uint8_t *record, option_change *out)
 {
     p2pi_reader r = p2pi_reader_of(record, RECORD);
 
@@ -217,7 +217,7 @@ is_confirmed(const p2pi_option_changes *self, const uint8_t *record)
 
     for (size_t i = 0; i < self->node->near.degree; i++)
         for (size_t at = 0; at < P2PI_OPTION_CHANGES_BYTES; at += RECORD)
-            if (memcmp(self->heard[i] + at + WAIT, record + WAIT, RECORD - WAIT) == 0) {
+            if (memcmp(self->received[i] + at + WAIT, record + WAIT, RECORD - WAIT) == 0) {
                 count++;
                 break;
             }
@@ -231,11 +231,12 @@ p2pi_option_changes_read(p2pi_option_changes *self, size_t from, uint32_t round,
     const int trusted = from == P2PI_NOBODY || p2pi_doubted(self->node) == 0;
 
     if (len % RECORD != 0 || len > P2PI_OPTION_CHANGES_BYTES)
-        return p2p_fail(P2P_EPROTO, "changed options of %zu bytes: expected up to %d times %d", len, MOST, RECORD);
+        return p2p_fail(P2P_EPROTO, "changed options of %zu bytes: expected up to %d times %d", len, CHANGES_MAX,
+                        RECORD);
     if (!trusted)
-        memcpy(memset(self->heard[from], 0, sizeof *self->heard), bytes, len);
+        memcpy(memset(self->received[from], 0, sizeof *self->received), bytes, len);
     for (size_t at = 0; at < len; at += RECORD) {
-        override change = { .state = SCHEDULED, .from = round };
+        option_change change = { .state = SCHEDULED, .from = round };
 
         if (read_record(self, bytes + at, &change) != P2P_OK)
             return P2P_EPROTO;

@@ -31,7 +31,7 @@ p2pi_option_changes *p2pi_option_changes_new(const p2pi_node_state *node, p2pi_o
 p2p_status p2pi_option_changes_request(p2pi_option_changes *self, const char *option, const char *value);
 /** Before a round: apply the changes that are due. */
 void p2pi_option_changes_apply(p2pi_option_changes *self);
-/** Before the first vector of a round: schedule the requests, and send the table if it has news. */
+/** Before the first vector of a round: schedule the requests, and send the table if it has changed. */
 void p2pi_option_changes_send(p2pi_option_changes *self);
 /** A round with vectors is complete. */
 void p2pi_option_changes_count(p2pi_option_changes *self);

@@ -5,22 +5,22 @@
 void
 p2pi_termination_start(p2pi_termination *self)
 {
-    *self = (p2pi_termination){ .stop = P2PI_NEVER, .least = UINT32_MAX };
+    *self = (p2pi_termination){ .stop = P2PI_NEVER, .minimum = UINT32_MAX };
 }
 
 void
-p2pi_termination_hear(p2pi_termination *self, uint32_t stop)
+p2pi_termination_merge_stop(p2pi_termination *self, uint32_t stop)
 {
     if (stop < self->stop)
         self->stop = stop;
 }
 
 void
-p2pi_termination_fold(p2pi_termination *self, uint32_t calm, uint32_t stop)
+p2pi_termination_merge_votes(p2pi_termination *self, uint32_t end_count, uint32_t stop)
 {
-    if (calm < self->least)
-        self->least = calm;
-    p2pi_termination_hear(self, stop);
+    if (end_count < self->minimum)
+        self->minimum = end_count;
+    p2pi_termination_merge_stop(self, stop);
 }
 
 /* Returns completed + reach, but less than P2PI_NEVER. */
@@ -34,21 +34,21 @@ ahead(uint32_t completed, uint32_t reach)
 static uint32_t
 count(const p2pi_termination *self, int exchanged)
 {
-    const uint32_t least = self->least < self->calm ? self->least : self->calm;
+    const uint32_t minimum = self->minimum < self->end_count ? self->minimum : self->end_count;
 
     if (!exchanged)
-        return self->calm;
-    return least < UINT32_MAX ? least + 1 : least;
+        return self->end_count;
+    return minimum < UINT32_MAX ? minimum + 1 : minimum;
 }
 
 void
 p2pi_termination_close(p2pi_termination *self, uint32_t completed, int exchanged, int votes, int decides,
                        uint32_t reach)
 {
-    self->calm = votes ? count(self, exchanged) : 0;
-    self->least = UINT32_MAX;
+    self->end_count = votes ? count(self, exchanged) : 0;
+    self->minimum = UINT32_MAX;
     if (!exchanged && self->stop < P2PI_NEVER - 1)
         self->stop++;
-    if (self->calm > reach || decides)
-        p2pi_termination_hear(self, ahead(completed, reach));
+    if (self->end_count > reach || decides)
+        p2pi_termination_merge_stop(self, ahead(completed, reach));
 }

@@ -3,7 +3,7 @@
  *
  * A node that decides to stop chooses a stop round that all nodes learn in time. The earliest stop round wins.
  *
- * A node can instead vote for the end. Its count `calm` is 0 without a vote. Otherwise it is 1 + the minimum of the last
+ * A node can instead vote for the end. Its end count is 0 without a vote. Otherwise it is 1 + the minimum of the last
  * counts of the node and its neighbours. A count above the diameter shows that all nodes vote, and the node then
  * decides. The header of every vector has the count and the stop round.
  *
@@ -16,18 +16,18 @@
 #include <stdint.h>
 
 typedef struct {
-    uint32_t calm;  /* after the last round that was closed */
-    uint32_t stop;  /* number of rounds of the run; P2PI_NEVER: not chosen */
-    uint32_t least; /* minimum count of the neighbours in the current round */
+    uint32_t end_count; /* after the last round that was closed */
+    uint32_t stop;      /* number of rounds of the run; P2PI_NEVER: not chosen */
+    uint32_t minimum;   /* minimum count of the neighbours in the current round */
 } p2pi_termination;
 
 void p2pi_termination_start(p2pi_termination *self);
 
 /** Merge a stop round. The earlier one wins. */
-void p2pi_termination_hear(p2pi_termination *self, uint32_t stop);
+void p2pi_termination_merge_stop(p2pi_termination *self, uint32_t stop);
 
 /** Merge the votes in a vector of the current round. */
-void p2pi_termination_fold(p2pi_termination *self, uint32_t calm, uint32_t stop);
+void p2pi_termination_merge_votes(p2pi_termination *self, uint32_t end_count, uint32_t stop);
 
 /**
  * End of a round.

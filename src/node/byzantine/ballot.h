@@ -9,10 +9,10 @@ enum { P2PI_PLAUSIBLE = 4 };
 
 typedef struct {
     const p2pi_node_state *node;
-    p2pi_proposal *own;          /* becomes the proposal of the next wave */
-    const p2pi_proposal **heard; /* by neighbour: of this wave or a later one; NULL: none */
-    p2pi_numbers confirmed;      /* the largest own numbers that f + 1 of these nodes reach */
-    double *column;              /* scratch: a number for each neighbour and for this node */
+    p2pi_proposal *own;             /* becomes the proposal of the next wave */
+    const p2pi_proposal **received; /* by neighbour: of this wave or a later one; NULL: none */
+    p2pi_numbers confirmed;         /* the largest own numbers that f + 1 of these nodes reach */
+    double *column;                 /* scratch: a number for each neighbour and for this node */
 } p2pi_ballot;
 
 #endif

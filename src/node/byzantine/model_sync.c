@@ -57,7 +57,7 @@ static void
 send_to(p2pi_model_sync *self, size_t i)
 {
     const size_t bytes = self->of[i].differs ? p2pi_bytes_of(self->x) : 0;
-    const p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_ALIGN, self->node->round, DIGEST + bytes);
+    const p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_MODEL_SYNC, self->node->round, DIGEST + bytes);
     p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &h, NULL);
 
     if (packet == NULL)
@@ -87,8 +87,9 @@ p2pi_model_sync_take(p2pi_model_sync *self, p2pi_node_message *message)
         return P2PI_NO_CHANGE;
     if (h->payload != DIGEST && (h->payload != DIGEST + p2pi_bytes_of(self->x) ||
                                  !p2pi_gossip_is_finite(self->x.dim, self->x.type, message->payload + DIGEST)))
-        return p2pi_because(P2PI_INVALID, "align of %zu bytes: expected a digest, and %zu finite entries or none",
-                            h->payload, self->x.dim);
+        return p2pi_because(P2PI_INVALID,
+                            "model-sync of %zu bytes: expected a digest, and %zu finite entries or none", h->payload,
+                            self->x.dim);
     r = &self->of[message->from];
     p2pi_packet_release(self->node, &r->packet[h->round % 2]);
     r->packet[h->round % 2] = message->packet;

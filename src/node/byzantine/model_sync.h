@@ -7,7 +7,7 @@
  * replaces each entry of its model by the mean over all nodes without the f lowest and the f highest values. With more
  * than 3 f nodes, this contracts the range of the honest models: Dolev, Lynch, Pinter, Stark, Weihl, JACM 33(3), 1986.
  *
- * An ALIGN message has the digest, and then the model or nothing. It precedes the first vector of its round.
+ * A MODEL_SYNC message has the digest, and then the model or nothing. It precedes the first vector of its round.
  * Other nodes have NULL for this component, which all functions accept.
  */
 #ifndef P2PI_MODEL_SYNC_H
@@ -24,7 +24,7 @@ void p2pi_model_sync_clear(p2pi_model_sync *self);
 
 /** Call this before the first vector of a round is sent. */
 void p2pi_model_sync_send(p2pi_model_sync *self);
-/** Process an ALIGN message. */
+/** Process a MODEL_SYNC message. */
 p2pi_change p2pi_model_sync_take(p2pi_model_sync *self, p2pi_node_message *message);
 /** Call this before the first hop of a round is closed. */
 void p2pi_model_sync_apply(p2pi_model_sync *self);

@@ -11,10 +11,10 @@ find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
     double *column = b->column;
     size_t count = 0;
 
-    column[count++] = self->low[k] = self->high[k] = b->own->claims[k].value = b->own->most.values[k];
+    column[count++] = self->low[k] = self->high[k] = b->own->claims[k].value = b->own->result.values[k];
     for (size_t i = 0; i < b->node->near.degree; i++)
-        if (b->heard[i] != NULL)
-            column[count++] = b->heard[i]->most.values[k];
+        if (b->received[i] != NULL)
+            column[count++] = b->received[i]->result.values[k];
     p2pi_mean_without_extremes(column, count, 0); /* sorts */
     if (count > 2 * f) {
         self->low[k] = column[f];
@@ -28,10 +28,10 @@ static void
 follow(const p2pi_phase_king *self, const p2pi_ballot *b, uint32_t rank)
 {
     const size_t i = p2pi_neighbour_of(b->node, rank);
-    const p2pi_proposal *king = i != P2PI_NOBODY && b->heard[i] != NULL ? b->heard[i] : b->own;
+    const p2pi_proposal *king = i != P2PI_NOBODY && b->received[i] != NULL ? b->received[i] : b->own;
 
-    for (size_t k = 0; k < b->own->most.count; k++)
-        b->own->most.values[k] = fmin(fmax(king->claims[k].value, self->low[k]), self->high[k]);
+    for (size_t k = 0; k < b->own->result.count; k++)
+        b->own->result.values[k] = fmin(fmax(king->claims[k].value, self->low[k]), self->high[k]);
 }
 
 int
@@ -46,7 +46,7 @@ p2pi_phase_king_wave(p2pi_phase_king *self, const p2pi_ballot *b)
         follow(self, b, king);
         return king == b->node->tolerated;
     }
-    for (size_t k = 0; k < b->own->most.count; k++)
+    for (size_t k = 0; k < b->own->result.count; k++)
         equal &= find_range(self, b, k);
     return equal;
 }

@@ -22,7 +22,7 @@ struct p2pi_proposals {
     double lag; /* seconds for which this phase has waited for the last f neighbours */
     int lags;   /* it did so at advanced_at */
     p2pi_ballot ballot;
-    p2pi_phase_king kings;
+    p2pi_phase_king phase_king;
     proposer of[];
 };
 
@@ -31,11 +31,11 @@ p2pi_proposals_new(const p2pi_node_state *node, p2pi_outbox *outbox)
 {
     const p2pi_ballot ballot = {
         .node = node,
-        .heard = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *ballot.heard),
+        .received = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *ballot.received),
         .column = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *ballot.column),
     };
 
-    if (ballot.heard == NULL || ballot.column == NULL)
+    if (ballot.received == NULL || ballot.column == NULL)
         return NULL;
     return P2PI_COMPONENT(p2pi_proposals, node, .outbox = outbox, .ballot = ballot);
 }
@@ -93,13 +93,13 @@ confirmed_of(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size
 static int
 is_settled(const p2pi_proposals *self, size_t i, unsigned phase)
 {
-    const p2pi_numbers *a = &self->of[i].last[phase].most;
+    const p2pi_numbers *a = &self->of[i].last[phase].result;
     size_t equal = 0;
 
     if (self->node->near.degree == 1 && self->of[i].last[phase].wave > 1)
         return 1;
     for (const proposer *p = self->of; p < self->of + self->node->near.degree; p++)
-        equal += p->running && memcmp(a->values, p->last[phase].most.values, a->count * sizeof *a->values) == 0;
+        equal += p->running && memcmp(a->values, p->last[phase].result.values, a->count * sizeof *a->values) == 0;
     return equal > p2pi_doubted(self->node);
 }
 
@@ -119,7 +119,7 @@ final_numbers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *ow
 {
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (proposal_of(self, i, phase, own) != NULL && is_settled(self, i, phase))
-            return self->of[i].last[phase].most;
+            return self->of[i].last[phase].result;
     for (size_t k = 0; k < own->count; k++)
         if (is_outlier(own->values[k], result.values[k]))
             result.values[k] = own->values[k];
@@ -159,10 +159,10 @@ fill_ballot(p2pi_proposals *self, p2pi_proposal *sent)
     for (size_t i = 0; i < self->node->near.degree; i++) {
         const p2pi_proposal *p = proposal_of(self, i, sent->phase, &sent->own);
 
-        self->ballot.heard[i] = p != NULL && p->wave >= sent->wave ? p : NULL;
+        self->ballot.received[i] = p != NULL && p->wave >= sent->wave ? p : NULL;
     }
     if (sent->wave == 1)
-        sent->most = self->ballot.confirmed = confirmed_numbers(self, sent->phase, &sent->own);
+        sent->result = self->ballot.confirmed = confirmed_numbers(self, sent->phase, &sent->own);
 }
 
 /* Returns 1 if the result is final. late: the time of the phase is over. */
@@ -176,7 +176,7 @@ close_wave(p2pi_proposals *self, int late)
     if (diameter <= 2 && p2p_topology_edges(node->layout->topology) < p2p_swarm_size(node->swarm)) /* a star */
         return late || node->near.degree > 1 || own->wave >= diameter;
     if (diameter == 1)
-        return p2pi_phase_king_wave(&self->kings, &self->ballot) || late;
+        return p2pi_phase_king_wave(&self->phase_king, &self->ballot) || late;
     if (late)
         p2pi_witnesses_object(&self->ballot);
     else if (!p2pi_witnesses_wave(&self->ballot))
@@ -193,7 +193,7 @@ next_wave(p2pi_proposals *self, p2pi_proposal *sent)
 {
     fill_ballot(self, sent);
     if (close_wave(self, count_missing(self, sent) > 0)) {
-        sent->most = final_numbers(self, sent->phase, &sent->own, sent->most);
+        sent->result = final_numbers(self, sent->phase, &sent->own, sent->result);
         sent->wave = P2PI_NEVER;
     } else
         sent->wave++;
@@ -220,7 +220,7 @@ p2pi_proposals_advance(p2pi_proposals *self, unsigned phase, p2pi_numbers *numbe
     const uint32_t before = sent->wave;
 
     if (sent->wave == 0) {
-        *sent = (p2pi_proposal){ .phase = phase, .wave = 1, .own = *numbers, .most = *numbers };
+        *sent = (p2pi_proposal){ .phase = phase, .wave = 1, .own = *numbers, .result = *numbers };
         self->lag = self->lags = 0;
     }
     while (sent->wave != P2PI_NEVER && !must_wait(self, sent))
@@ -232,7 +232,7 @@ p2pi_proposals_advance(p2pi_proposals *self, unsigned phase, p2pi_numbers *numbe
         if (p2pi_quorum_includes(node, i))
             send_to(self, i, sent);
     if (sent->wave == P2PI_NEVER)
-        *numbers = sent->most;
+        *numbers = sent->result;
     return sent->wave == P2PI_NEVER;
 }
 
@@ -262,7 +262,7 @@ p2pi_proposals_welcome(p2pi_proposals *self, size_t i, const p2pi_welcome *welco
     self->of[i].running = 1;
     for (unsigned phase = 0; phase < P2PI_AGREE_PHASES; phase++)
         self->of[i].last[phase] = (p2pi_proposal){
-            .phase = phase, .wave = P2PI_NEVER, .own = welcome->agreed[phase], .most = welcome->agreed[phase]
+            .phase = phase, .wave = P2PI_NEVER, .own = welcome->agreed[phase], .result = welcome->agreed[phase]
         };
     for (size_t k = 0; k < self->node->near.degree; k++)
         running += (size_t)self->of[k].running;

@@ -8,21 +8,21 @@
 #include <string.h>
 #include <zmq.h>
 
-enum { KEPT = 8 }; /* seals that are stored of each node */
+enum { KEPT = 8 }; /* signed digests that are stored of each node */
 
 typedef uint8_t signing_key[P2PI_SIGNING_PUBLIC];
 
 typedef struct {
-    p2pi_signed_digest seal;
+    p2pi_signed_digest record;
     int used, forwarded;
 } stored;
 
 typedef struct {
     signing_key key;
-    enum { TRUSTED, EXPOSED, REPORTED } repute;
+    enum { TRUSTED, EXPOSED, REPORTED } status;
     uint32_t exposed_in; /* first round of the proof; P2PI_NEVER: it has two denials */
-    stored seals[KEPT];
-    p2pi_double_sessions rivals;
+    stored records[KEPT];
+    p2pi_double_sessions other_sessions;
 } signer;
 
 struct p2pi_signed_digests {
@@ -30,7 +30,7 @@ struct p2pi_signed_digests {
     p2pi_outbox *outbox;
     uint32_t every;
     int byzantine;
-    int has_news; /* some stored seals may not be forwarded yet */
+    int has_updates; /* some stored signed digests may not be forwarded yet */
     size_t nodes;
     size_t versions; /* transcripts in `sent`: 1, or one for each neighbour */
     uint8_t secret[P2PI_SIGNING_SECRET];
@@ -142,43 +142,43 @@ p2pi_signed_digests_sent(p2pi_signed_digests *self, const p2pi_header *header, c
     return P2P_OK;
 }
 
-/* Collect the seal of this node, if it has one, and the seals that are not forwarded yet. */
+/* Collect the signed digest of this node, if it has one, and those that are not forwarded yet. */
 static size_t
-collect(p2pi_signed_digests *self, size_t version, p2pi_signed_digest seals[P2PI_SIGNED_DIGESTS_MAX])
+collect(p2pi_signed_digests *self, size_t version, p2pi_signed_digest records[P2PI_SIGNED_DIGESTS_MAX])
 {
     size_t count = 0;
 
-    *seals = (p2pi_signed_digest){ .rank = self->node->rank,
-                                   .session = self->node->session,
-                                   .round = self->node->round - self->every };
+    *records = (p2pi_signed_digest){ .rank = self->node->rank,
+                                     .session = self->node->session,
+                                     .round = self->node->round - self->every };
     if (self->node->round % self->every == 0 &&
-        p2pi_transcript_close(&self->sent[version], self->every, seals->round, seals->digest))
-        p2pi_signed_digest_sign(&seals[count++], self->node->fingerprint, self->secret);
+        p2pi_transcript_close(&self->sent[version], self->every, records->round, records->digest))
+        p2pi_signed_digest_sign(&records[count++], self->node->fingerprint, self->secret);
     for (signer *node = self->of; node < self->of + self->nodes; node++)
-        for (stored *s = node->seals; s < node->seals + KEPT && count < P2PI_SIGNED_DIGESTS_MAX; s++)
+        for (stored *s = node->records; s < node->records + KEPT && count < P2PI_SIGNED_DIGESTS_MAX; s++)
             if (s->used && !s->forwarded) {
-                seals[count++] = s->seal;
+                records[count++] = s->record;
                 s->forwarded = version + 1 == self->versions;
             }
     for (signer *node = self->of; node < self->of + self->nodes; node++)
-        count += p2pi_double_sessions_collect(&node->rivals, seals + count, P2PI_SIGNED_DIGESTS_MAX - count,
+        count += p2pi_double_sessions_collect(&node->other_sessions, records + count, P2PI_SIGNED_DIGESTS_MAX - count,
                                               version + 1 == self->versions);
-    self->has_news = count == P2PI_SIGNED_DIGESTS_MAX;
+    self->has_updates = count == P2PI_SIGNED_DIGESTS_MAX;
     return count;
 }
 
 void
 p2pi_signed_digests_round(p2pi_signed_digests *self)
 {
-    p2pi_signed_digest seals[P2PI_SIGNED_DIGESTS_MAX];
+    p2pi_signed_digest records[P2PI_SIGNED_DIGESTS_MAX];
     uint8_t bytes[P2PI_SIGNED_DIGESTS_MAX * P2PI_SIGNED_DIGEST_BYTES];
     size_t len = 0;
 
-    if (self == NULL || (self->node->round % self->every != 0 && !self->has_news))
+    if (self == NULL || (self->node->round % self->every != 0 && !self->has_updates))
         return;
     for (size_t i = 0; i < self->node->near.degree; i++) {
         if (i < self->versions)
-            len = p2pi_signed_digests_write(bytes, seals, collect(self, i, seals));
+            len = p2pi_signed_digests_write(bytes, records, collect(self, i, records));
         if (len > 0 && p2pi_takes_part(self->node, i))
             p2pi_outbox_control(self->outbox, i, P2PI_SIGNED_DIGESTS, self->node->round, bytes, len);
     }
@@ -195,8 +195,8 @@ p2pi_signed_digests_received(p2pi_signed_digests *self, const p2pi_node_message 
         return P2PI_ACCEPTED;
     if (!p2pi_transcript_add(&self->received[message->from], self->every, h, message->payload))
         return p2pi_because(P2PI_INVALID, "no signed digest of the rounds before round %u", h->round);
-    self->has_news |= self->of[h->sender].rivals.count > 0;
-    if (!p2pi_double_sessions_demand(&self->of[h->sender].rivals, h->session))
+    self->has_updates |= self->of[h->sender].other_sessions.count > 0;
+    if (!p2pi_double_sessions_demand(&self->of[h->sender].other_sessions, h->session))
         return p2pi_because(P2PI_INVALID, "no denial of another session with its key");
     return P2PI_ACCEPTED;
 }
@@ -210,7 +210,7 @@ expose(p2pi_signed_digests *self, const p2pi_signed_digest proof[2])
     for (int k = 0; k < 2; k++)
         p2pi_node_log(self->node, 1, "proof against node %u, part %d of 2: %s", proof->rank, k + 1,
                       p2pi_signed_digest_text(&proof[k], self->node->fingerprint, text));
-    self->of[proof->rank].repute = EXPOSED;
+    self->of[proof->rank].status = EXPOSED;
     self->of[proof->rank].exposed_in = proof->round;
     p2pi_outbox_flood(self->outbox, P2PI_NOBODY, P2PI_SIGNED_DIGESTS, bytes,
                       p2pi_signed_digests_write(bytes, proof, 2));
@@ -223,9 +223,9 @@ p2pi_signed_digests_exposed(p2pi_signed_digests *self)
         signer *s = &self->of[rank];
         size_t i;
 
-        if (s->repute != EXPOSED)
+        if (s->status != EXPOSED)
             continue;
-        s->repute = REPORTED;
+        s->status = REPORTED;
         if (s->exposed_in == P2PI_NEVER)
             p2p_fail(P2P_EPROTO, "it equivocated: its key runs two sessions at the same time");
         else
@@ -239,110 +239,113 @@ p2pi_signed_digests_exposed(p2pi_signed_digests *self)
 }
 
 static int
-is_signed(const p2pi_signed_digests *self, const p2pi_signed_digest *seal)
+is_signed(const p2pi_signed_digests *self, const p2pi_signed_digest *record)
 {
-    return p2pi_signed_digest_holds(seal, self->node->fingerprint, self->of[seal->rank].key);
+    return p2pi_signed_digest_is_valid(record, self->node->fingerprint, self->of[record->rank].key);
 }
 
 static int
-is_watched(const p2pi_signed_digests *self, uint32_t rank)
+is_checked(const p2pi_signed_digests *self, uint32_t rank)
 {
-    return rank != self->node->rank && self->of[rank].repute == TRUSTED;
+    return rank != self->node->rank && self->of[rank].status == TRUSTED;
 }
 
-/* A forwarded seal may be a recording. The session of a neighbour is known, so its old seals are recognised. */
+/* A forwarded signed digest may be a recording. The session of a neighbour is known, so its old ones are recognised. */
 static int
-is_current(const p2pi_signed_digests *self, size_t from, const p2pi_signed_digest *seal)
+is_current(const p2pi_signed_digests *self, size_t from, const p2pi_signed_digest *record)
 {
     const p2pi_node_state *node = self->node;
-    const size_t i = p2pi_neighbour_of(node, seal->rank);
+    const size_t i = p2pi_neighbour_of(node, record->rank);
 
-    if (i == P2PI_NOBODY || !p2pi_takes_part(node, i) || node->sessions[i].number == seal->session)
+    if (i == P2PI_NOBODY || !p2pi_takes_part(node, i) || node->sessions[i].number == record->session)
         return 1;
-    p2pi_quorum_ignore(node, from, P2PI_SIGNED_DIGESTS, "a digest of another session of node %u", seal->rank);
+    p2pi_quorum_ignore(node, from, P2PI_SIGNED_DIGESTS, "a digest of another session of node %u", record->rank);
     return 0;
 }
 
 static p2pi_change
-store_rival(p2pi_signed_digests *self, const p2pi_signed_digest *seal, int direct)
+store_other_session(p2pi_signed_digests *self, const p2pi_signed_digest *record, int direct)
 {
-    p2pi_double_sessions *rivals = &self->of[seal->rank].rivals;
+    p2pi_double_sessions *other_sessions = &self->of[record->rank].other_sessions;
     const p2pi_signed_digest *opposite;
 
-    if (!p2pi_double_sessions_want(rivals, seal, direct, self->node->now))
+    if (!p2pi_double_sessions_want(other_sessions, record, direct, self->node->now))
         return P2PI_NO_CHANGE;
-    if (!is_signed(self, seal))
+    if (!is_signed(self, record))
         return P2PI_UNNEEDED;
-    if ((opposite = p2pi_double_sessions_add(rivals, seal, self->node->now)) != NULL)
-        expose(self, (const p2pi_signed_digest[2]){ *opposite, *seal });
-    self->has_news = 1;
+    if ((opposite = p2pi_double_sessions_add(other_sessions, record, self->node->now)) != NULL)
+        expose(self, (const p2pi_signed_digest[2]){ *opposite, *record });
+    self->has_updates = 1;
     return P2PI_NO_CHANGE;
 }
 
 /*
  * Neighbours are at most one round apart, so no node is more rounds ahead than there are nodes. This bounds the
- * number of signatures to check. A wrong forwarded seal is no strike, because the key or session may be changing.
+ * number of signatures to check. A wrong forwarded signed digest is no strike, because the key or session may be
+ * changing.
  */
 static p2pi_change
-store(p2pi_signed_digests *self, size_t from, const p2pi_signed_digest *seal)
+store(p2pi_signed_digests *self, size_t from, const p2pi_signed_digest *record)
 {
-    stored *s = &self->of[seal->rank].seals[seal->round / self->every % KEPT];
-    const int same = s->used && s->seal.round == seal->round, direct = self->node->near.peers[from] == seal->rank;
+    stored *s = &self->of[record->rank].records[record->round / self->every % KEPT];
+    const int same = s->used && s->record.round == record->round,
+              direct = self->node->near.peers[from] == record->rank;
 
-    if (!is_watched(self, seal->rank))
+    if (!is_checked(self, record->rank))
         return P2PI_NO_CHANGE;
-    if (p2pi_signed_digest_denied(seal) != 0 ||
-        (!direct && (!is_current(self, from, seal) || (same && s->seal.session != seal->session))))
-        return store_rival(self, seal, direct);
-    if (seal->round % self->every != 0 || !is_current(self, from, seal) ||
-        (uint64_t)seal->round + self->every > (uint64_t)self->node->round + (direct ? 2 : self->nodes))
+    if (p2pi_signed_digest_denied(record) != 0 ||
+        (!direct && (!is_current(self, from, record) || (same && s->record.session != record->session))))
+        return store_other_session(self, record, direct);
+    if (record->round % self->every != 0 || !is_current(self, from, record) ||
+        (uint64_t)record->round + self->every > (uint64_t)self->node->round + (direct ? 2 : self->nodes))
         return direct ? P2PI_INVALID : P2PI_NO_CHANGE;
-    if ((s->used && s->seal.round > seal->round) ||
-        (same && (s->seal.session != seal->session || memcmp(s->seal.digest, seal->digest, P2PI_DIGEST) == 0)))
+    if ((s->used && s->record.round > record->round) ||
+        (same &&
+         (s->record.session != record->session || memcmp(s->record.digest, record->digest, P2PI_DIGEST) == 0)))
         return P2PI_NO_CHANGE;
-    if (!is_signed(self, seal))
+    if (!is_signed(self, record))
         return direct ? P2PI_INVALID : P2PI_UNNEEDED;
     if (same)
-        expose(self, (const p2pi_signed_digest[2]){ s->seal, *seal });
+        expose(self, (const p2pi_signed_digest[2]){ s->record, *record });
     else
-        *s = (stored){ *seal, 1, 0 };
-    self->has_news = 1;
+        *s = (stored){ *record, 1, 0 };
+    self->has_updates = 1;
     return P2PI_NO_CHANGE;
 }
 
-/* A proof may be older than the stored seals. */
+/* A proof may be older than the stored signed digests. */
 static int
 is_proof(const p2pi_signed_digests *self, const p2pi_signed_digest *a, const p2pi_signed_digest *b)
 {
-    return p2pi_signed_digests_contradict(a, b) && is_watched(self, a->rank) && is_signed(self, a) &&
+    return p2pi_signed_digests_contradict(a, b) && is_checked(self, a->rank) && is_signed(self, a) &&
            is_signed(self, b);
 }
 
 /* Returns 0 if a neighbour has signed other vectors than it has sent to this node. */
 static int
-matches(p2pi_signed_digests *self, const p2pi_node_message *message, const p2pi_signed_digest *seal)
+matches(p2pi_signed_digests *self, const p2pi_node_message *message, const p2pi_signed_digest *record)
 {
     uint8_t digest[P2PI_DIGEST];
 
-    return seal->rank != message->header.sender || p2pi_signed_digest_denied(seal) != 0 ||
-           !p2pi_transcript_close(&self->received[message->from], self->every, seal->round, digest) ||
-           memcmp(digest, seal->digest, P2PI_DIGEST) == 0;
+    return record->rank != message->header.sender || p2pi_signed_digest_denied(record) != 0 ||
+           !p2pi_transcript_close(&self->received[message->from], self->every, record->round, digest) ||
+           memcmp(digest, record->digest, P2PI_DIGEST) == 0;
 }
 
-/* Reply to the seals of other sessions of this node. Returns the number of invalid ones. */
+/* Reply to the signed digests of other sessions of this node. Returns the number of invalid ones. */
 static size_t
-deny(p2pi_signed_digests *self, size_t to, const p2pi_signed_digest *seals, size_t count)
+deny(p2pi_signed_digests *self, size_t to, const p2pi_signed_digest *records, size_t count)
 {
     const p2pi_node_state *node = self->node;
     uint8_t bytes[P2PI_SIGNED_DIGESTS_MAX * P2PI_SIGNED_DIGEST_BYTES];
     size_t len = 0, invalid = 0;
 
-    for (const p2pi_signed_digest *seal = seals; seal < seals + count; seal++) {
-        p2pi_signed_digest denial = p2pi_signed_digest_denial(node->rank, node->session, seal->session);
+    for (const p2pi_signed_digest *record = records; record < records + count; record++) {
+        p2pi_signed_digest denial = p2pi_signed_digest_denial(node->rank, node->session, record->session);
 
-        if (seal->rank != node->rank || seal->session == node->session)
+        if (record->rank != node->rank || record->session == node->session)
             continue;
-        if (is_signed(self, seal)) {
+        if (is_signed(self, record)) {
             p2pi_signed_digest_sign(&denial, node->fingerprint, self->secret);
             len += p2pi_signed_digests_write(bytes + len, &denial, 1);
         } else
@@ -356,25 +359,25 @@ deny(p2pi_signed_digests *self, size_t to, const p2pi_signed_digest *seals, size
 p2pi_change
 p2pi_signed_digests_take(p2pi_signed_digests *self, const p2pi_node_message *message, size_t *unneeded)
 {
-    p2pi_signed_digest seals[P2PI_SIGNED_DIGESTS_MAX];
+    p2pi_signed_digest records[P2PI_SIGNED_DIGESTS_MAX];
     size_t count;
 
     *unneeded = 0;
     if (self == NULL || !p2pi_takes_part(self->node, message->from))
         return P2PI_UNNEEDED;
-    if (p2pi_signed_digests_read(message->payload, message->header.payload, self->nodes, seals, &count) != P2P_OK)
+    if (p2pi_signed_digests_read(message->payload, message->header.payload, self->nodes, records, &count) != P2P_OK)
         return P2PI_INVALID;
-    if (count == 2 && is_proof(self, &seals[0], &seals[1])) {
-        expose(self, seals);
+    if (count == 2 && is_proof(self, &records[0], &records[1])) {
+        expose(self, records);
         return P2PI_NO_CHANGE;
     }
-    *unneeded = deny(self, message->from, seals, count);
-    for (const p2pi_signed_digest *seal = seals; seal < seals + count; seal++) {
-        const p2pi_change change = matches(self, message, seal) ? store(self, message->from, seal) : P2PI_INVALID;
+    *unneeded = deny(self, message->from, records, count);
+    for (const p2pi_signed_digest *record = records; record < records + count; record++) {
+        const p2pi_change change = matches(self, message, record) ? store(self, message->from, record) : P2PI_INVALID;
 
         if (change == P2PI_INVALID)
             return p2pi_because(change, "a digest of the rounds from %u that does not match the vectors of node %u",
-                                seal->round, seal->rank);
+                                record->round, record->rank);
         *unneeded += change == P2PI_UNNEEDED;
     }
     return P2PI_NO_CHANGE;

@@ -6,7 +6,7 @@
 #include <p2popt/units.h>
 
 /* All times are in timeouts. */
-static const double drop_debt = 1.5, most_debt = 4;
+static const double drop_debt = 1.5, max_debt = 4;
 static const double repaid = 0.02; /* debt that expires in one timeout */
 
 typedef struct {
@@ -145,7 +145,7 @@ p2pi_stalls_lags(p2pi_stalls *self, size_t i)
     if (a->lag <= free_lag(node))
         return P2PI_NO_CHANGE;
     a->debt += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, 3));
-    if (a->debt <= most_debt && a->lag <= 1 + a->excused / (1.0 + node->waiting))
+    if (a->debt <= max_debt && a->lag <= 1 + a->excused / (1.0 + node->waiting))
         return P2PI_NO_CHANGE;
     return p2pi_because(P2PI_LOST, "it has held up the round for %s",
                         p2p_quantity_format(P2P_TIME, a->lag * self->timeout).s);
@@ -156,8 +156,8 @@ p2pi_stalls_dropped(p2pi_stalls *self, size_t i)
 {
     account *a = &self->of[i];
 
-    a->debt = fmin(a->debt + drop_debt * fmin(a->lag, 1), most_debt);
-    return a->debt == most_debt;
+    a->debt = fmin(a->debt + drop_debt * fmin(a->lag, 1), max_debt);
+    return a->debt == max_debt;
 }
 
 int

@@ -1,19 +1,20 @@
 /*
- * Limits the time that f Byzantine neighbours can cost in the rounds. They could send signs of life for ever.
+ * Limits the time that f Byzantine neighbours can cost in the rounds. They could send heartbeats for ever.
  *
  * The lag of a neighbour is the time for which a hop waits for it, while at most f neighbours are missing. A neighbour
  * is dropped if its lag exceeds the timeout. Each drop adds to its debt, and a large debt leads to a quarantine.
  *
- * An honest neighbour also lags while it waits for a Byzantine node. If it reports such a wait, it gets up to twice the
- * timeout, but the extra time adds to its debt. The longer the queue behind a node is (p2pi_node_state.waiting), the sooner it
- * gives up, and the more it charges. The Byzantine node at the head of the queue is thus removed first.
+ * An honest neighbour also lags while it waits for a Byzantine node. If it reports such a wait, it gets up to twice
+ * the timeout, but the extra time adds to its debt. The longer the queue that waits for a node is
+ * (p2pi_node_state.waiting), the sooner it gives up, and the more it charges. The Byzantine node at the head of the
+ * queue is thus removed first.
  *
  * After a partition of a sparse graph, a component may lack the confirmation to skip rounds. It then computes them. The
  * other component waits for half a timeout in each attempt to restore an edge. This adds no debt if the neighbour has
  * reached a new round, so a Byzantine node gains at most half a timeout for each round of the run.
  *
  * The timeout grows to ten times the median work of the nodes, so that a site with a tenth of the speed takes part.
- * The work of a node is the time between two of its waits. Signs of life report it.
+ * The work of a node is the time between two of its waits. Heartbeats report it.
  *
  * All times are measured at ticks, so a round costs nothing.
  */

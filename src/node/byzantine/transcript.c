@@ -9,10 +9,10 @@ hash_vector(p2pi_transcript *self, const p2pi_header *h, const uint8_t *payload)
     p2pi_writer w = p2pi_writer_of(about, sizeof about);
 
     p2pi_write_uint(&w, h->round, 4);
-    p2pi_write_uint(&w, h->stage, 1);
+    p2pi_write_uint(&w, h->hop, 1);
     p2pi_write_uint(&w, h->doublings, 1);
-    p2pi_write_uint(&w, h->slot, 2);
-    p2pi_write_uint(&w, h->calm, 4);
+    p2pi_write_uint(&w, h->number, 2);
+    p2pi_write_uint(&w, h->end_count, 4);
     p2pi_write_uint(&w, h->stop, 4);
     p2pi_write_uint(&w, h->payload, 8);
     crypto_generichash_update(&self->hash, about, sizeof about);

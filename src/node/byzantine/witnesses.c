@@ -34,7 +34,7 @@ may_reach(const p2pi_ballot *b, uint32_t rank, size_t k, double value)
     const size_t i = p2pi_neighbour_of(b->node, rank);
 
     if (i != P2PI_NOBODY)
-        return b->heard[i] != NULL && b->heard[i]->own.values[k] >= value;
+        return b->received[i] != NULL && b->received[i]->own.values[k] >= value;
     return rank == b->node->rank ? b->own->own.values[k] >= value : rank < p2p_swarm_size(b->node->swarm);
 }
 
@@ -80,7 +80,7 @@ is_credible(const p2pi_ballot *b, const p2pi_claim *claim, size_t k)
 static void
 take_largest(const p2pi_ballot *b, size_t k)
 {
-    for (const p2pi_proposal **p = b->heard; p < b->heard + b->node->near.degree; p++)
+    for (const p2pi_proposal **p = b->received; p < b->received + b->node->near.degree; p++)
         if (*p != NULL && compare(&(*p)->claims[k], &b->own->claims[k]) > 0 && is_credible(b, &(*p)->claims[k], k))
             b->own->claims[k] = (*p)->claims[k];
 }
@@ -91,14 +91,14 @@ conclude(const p2pi_ballot *b, size_t k, int objects)
 {
     if (objects)
         b->own->claims[k].count = 0;
-    b->own->most.values[k] = objects ? b->confirmed.values[k] : b->own->claims[k].value;
+    b->own->result.values[k] = objects ? b->confirmed.values[k] : b->own->claims[k].value;
 }
 
 static int
 is_disputed(const p2pi_ballot *b, size_t k)
 {
     for (size_t i = 0; i < b->node->near.degree; i++)
-        if (b->heard[i] != NULL && compare(&b->heard[i]->claims[k], &b->own->claims[k]) != 0)
+        if (b->received[i] != NULL && compare(&b->received[i]->claims[k], &b->own->claims[k]) != 0)
             return 1;
     return b->own->claims[k].count != needed(b->node);
 }

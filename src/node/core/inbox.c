@@ -117,7 +117,7 @@ gap(const p2pi_inbox *self, size_t i)
 }
 
 p2pi_change
-p2pi_inbox_alive(const p2pi_inbox *self, const p2pi_node_message *message)
+p2pi_inbox_heartbeat(const p2pi_inbox *self, const p2pi_node_message *message)
 {
     return message->header.sequence > self->of[message->from].sequence ? gap(self, message->from) : P2PI_NO_CHANGE;
 }
@@ -181,10 +181,10 @@ p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message)
     q->items[q->count++] = (p2pi_queued){ .packet = message->packet,
                                           .len = h->payload,
                                           .round = h->round,
-                                          .calm = h->calm,
+                                          .end_count = h->end_count,
                                           .stop = h->stop,
-                                          .number = h->slot,
-                                          .hop = h->stage,
+                                          .number = h->number,
+                                          .hop = h->hop,
                                           .doublings = h->doublings };
     message->packet = NULL;
 }
@@ -274,7 +274,7 @@ p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target)
 
     if (!q->wanted || q->read == q->count)
         return P2PI_NO_CHANGE;
-    if (q->items[q->read].round == target) /* the layout to skip arrived too late */
+    if (q->items[q->read].round == target) /* the SKIP message arrived too late */
         return p2pi_because(P2PI_LOST, "it has left out round %u", self->node->round);
     return p2pi_because(P2PI_INVALID, "a vector of round %u after %u of the %zu of round %u", q->items[q->read].round,
                         q->read, self->expected, self->node->round);

@@ -24,8 +24,8 @@ int p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message);
 p2pi_change p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message);
 /** Queue a vector that p2pi_inbox_check has accepted. */
 void p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message);
-/** Compare the sequence number in a sign of life with the received vectors. */
-p2pi_change p2pi_inbox_alive(const p2pi_inbox *self, const p2pi_node_message *message);
+/** Compare the sequence number in a heartbeat with the received vectors. */
+p2pi_change p2pi_inbox_heartbeat(const p2pi_inbox *self, const p2pi_node_message *message);
 /** Discard the state and the unread vectors of a neighbour. restarted: its sequence numbers begin at 0. */
 void p2pi_inbox_forget(p2pi_inbox *self, size_t i, int restarted);
 /** Number of vectors that a neighbour has sent before the current hop. */
@@ -40,7 +40,7 @@ p2pi_packet *p2pi_inbox_state(p2pi_inbox *self, size_t i);
 typedef struct {
     p2pi_packet *packet;
     size_t len; /* of the payload, which is the end of the packet */
-    uint32_t round, calm, stop;
+    uint32_t round, end_count, stop;
     uint16_t number;
     uint8_t hop, doublings;
 } p2pi_queued;

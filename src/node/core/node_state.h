@@ -2,8 +2,8 @@
  * Values that all components of a node use.
  *
  * Each component has private state. Components do not call each other, except that they send messages through the
- * outbox. They read the facts, and each fact has one writer. A component gets a received packet as a message, and
- * returns a change. The files in node/protocol pass the change to the other components.
+ * outbox. They read the p2pi_node_state, in which each member has one writer. A component gets a received packet as a
+ * message, and returns a change. The files in node/protocol pass the change to the other components.
  *
  * A function p2pi_NAME_new takes its memory from the arena of the node, or returns NULL. p2pi_NAME_free releases all
  * other resources, and accepts NULL.
@@ -40,8 +40,8 @@ typedef enum {
     P2PI_ABSENT,  /* the edge is down, and may be restored */
     P2PI_AWAITED, /* the edge is restored in this round, but the state of the neighbour is still missing */
     P2PI_LIVE,
-    P2PI_GONE,  /* the neighbour has ended its run */
-    P2PI_BANNED /* the neighbour is quarantined */
+    P2PI_DEPARTED,   /* the neighbour has ended its run */
+    P2PI_QUARANTINED /* the neighbour is quarantined */
 } p2pi_standing;
 
 /** Meaning of a bye: the run has ended, or only this neighbour has left it. */
@@ -104,8 +104,8 @@ typedef struct {
 } p2pi_node_state;
 
 /** Make a component with the given members. Its last member `of` gets a zeroed entry for each neighbour. */
-#define P2PI_COMPONENT(type, facts, ...)                                                                             \
-    p2pi_component_new(facts, &(type){ .node = facts, __VA_ARGS__ }, offsetof(type, of), sizeof((type *)0)->of[0])
+#define P2PI_COMPONENT(type, state, ...)                                                                             \
+    p2pi_component_new(state, &(type){ .node = state, __VA_ARGS__ }, offsetof(type, of), sizeof((type *)0)->of[0])
 void *p2pi_component_new(const p2pi_node_state *node, const void *head, size_t bytes, size_t each);
 
 /** A received packet whose header was checked. */

@@ -9,18 +9,18 @@
 typedef struct {
     p2pi_packet *packet;
     int used; /* the packet was sent, so its bytes must not change */
-} storage;
+} buffer;
 
 struct p2pi_outbox {
     const p2pi_node_state *node;
     p2pi_output totals;
-    uint32_t calm, stop;
-    int asked, packs;
+    uint32_t end_count, stop;
+    int stop_requested, packs;
     int full_headers;  /* short headers are switched off */
     uint32_t previous; /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
     p2pi_zstd_payload *zstd;
-    storage *buffers;
-    size_t capacity_count;
+    buffer *buffers;
+    size_t buffer_count;
     struct {
         int unreachable;
         uint64_t bytes;
@@ -49,11 +49,11 @@ p2pi_outbox_use_full_headers(p2pi_outbox *self)
 }
 
 void
-p2pi_outbox_vote(p2pi_outbox *self, uint32_t calm, uint32_t stop, int asked)
+p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop, int stop_requested)
 {
-    self->calm = calm;
+    self->end_count = end_count;
     self->stop = stop;
-    self->asked = asked;
+    self->stop_requested = stop_requested;
 }
 
 p2pi_output
@@ -75,7 +75,7 @@ p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size
 {
     return (p2pi_header){ .kind = kind,
                           .type = self->node->type,
-                          .flags = self->asked ? P2PI_FLAG_ASKED : 0,
+                          .flags = self->stop_requested ? P2PI_FLAG_STOP : 0,
                           .fingerprint = self->node->fingerprint,
                           .sender = self->node->rank,
                           .session = self->node->session,
@@ -83,7 +83,7 @@ p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size
                           .sequence = self->totals.sequence,
                           .dim = self->node->dim,
                           .payload = len,
-                          .calm = self->calm,
+                          .end_count = self->end_count,
                           .stop = self->stop };
 }
 
@@ -187,7 +187,7 @@ p2pi_outbox_reserve(p2pi_outbox *self, size_t buffers)
 {
     p2pi_outbox_clear(self);
     self->buffers = p2pi_arena_array(self->node->arena, buffers, sizeof *self->buffers);
-    self->capacity_count = self->buffers != NULL ? buffers : 0;
+    self->buffer_count = self->buffers != NULL ? buffers : 0;
     return self->buffers != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
@@ -195,27 +195,27 @@ uint8_t *
 p2pi_outbox_buffer(void *user, size_t place, size_t len)
 {
     p2pi_outbox *self = user;
-    storage *r = &self->buffers[place];
+    buffer *r = &self->buffers[place];
 
     if (r->used || len == 0)
         p2pi_packet_release(self->node, &r->packet);
     if (r->packet == NULL && len > 0)
-        *r = (storage){ self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + len), 0 };
+        *r = (buffer){ self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + len), 0 };
     return r->packet != NULL ? r->packet->bytes + P2PI_HEADER_BYTES : NULL;
 }
 
 void
 p2pi_outbox_clear(p2pi_outbox *self)
 {
-    for (size_t i = 0; i < self->capacity_count; i++)
+    for (size_t i = 0; i < self->buffer_count; i++)
         p2pi_packet_release(self->node, &self->buffers[i].packet);
 }
 
-/* Returns the space that the message fills, or NULL. */
-static storage *
-capacity_of(const p2pi_outbox *self, p2pi_message message)
+/* Returns the buffer that the message fills, or NULL. */
+static buffer *
+buffer_of(const p2pi_outbox *self, p2pi_message message)
 {
-    for (size_t i = 0; i < self->capacity_count; i++) {
+    for (size_t i = 0; i < self->buffer_count; i++) {
         const p2pi_packet *packet = self->buffers[i].packet;
 
         if (packet != NULL && message.bytes == packet->bytes + P2PI_HEADER_BYTES)
@@ -252,7 +252,7 @@ vector_packet(p2pi_outbox *self, const p2pi_header *h, const uint8_t *payload)
 static p2pi_packet *
 common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packet **made)
 {
-    storage *r = capacity_of(self, message);
+    buffer *r = buffer_of(self, message);
     const uint8_t *packed = NULL;
     const size_t len = self->packs ? p2pi_zstd_payload_pack(&self->zstd, message.bytes, message.len, &packed) : 0;
 
@@ -268,10 +268,10 @@ common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packe
     return *made = vector_packet(self, &h, len > 0 ? packed : message.bytes);
 }
 
-typedef enum { COMMON, INDIVIDUAL, EMPTY } audience;
+typedef enum { COMMON, INDIVIDUAL, EMPTY } receivers;
 
-static audience
-audience_of(const p2pi_task *task, size_t i)
+static receivers
+receivers_of(const p2pi_task *task, size_t i)
 {
     if (task->each == NULL || (task->each[i].bytes == task->message.bytes && task->each[i].len == task->message.len))
         return COMMON;
@@ -279,16 +279,16 @@ audience_of(const p2pi_task *task, size_t i)
 }
 
 static p2p_status
-send_to(p2pi_outbox *self, audience whom, const p2pi_task *task, p2pi_header h)
+send_to(p2pi_outbox *self, receivers group, const p2pi_task *task, p2pi_header h)
 {
     p2pi_packet *packet = NULL, *made = NULL;
 
     for (size_t i = 0; i < self->node->near.degree; i++) {
-        if (!p2pi_takes_part(self->node, i) || audience_of(task, i) != whom)
+        if (!p2pi_takes_part(self->node, i) || receivers_of(task, i) != group)
             continue;
-        if (whom == COMMON && packet == NULL)
+        if (group == COMMON && packet == NULL)
             packet = common_packet(self, h, task->message, &made);
-        else if (whom == INDIVIDUAL || packet == NULL) {
+        else if (group == INDIVIDUAL || packet == NULL) {
             p2pi_packet_release(self->node, &made);
             h.payload = task->each[i].len;
             h.doublings = (uint8_t)task->each[i].doublings;
@@ -309,12 +309,12 @@ p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task, p2pi_header *header
     p2p_status st = P2P_OK;
 
     *header = p2pi_outbox_header(self, P2PI_DATA, self->node->round, task->message.len);
-    header->stage = (uint8_t)task->hop;
+    header->hop = (uint8_t)task->hop;
     header->doublings = (uint8_t)task->message.doublings;
-    header->slot = (uint16_t)task->number;
+    header->number = (uint16_t)task->number;
     self->totals.sequence++;
-    for (audience whom = COMMON; st == P2P_OK && whom <= (task->each != NULL ? EMPTY : COMMON); whom++)
-        st = send_to(self, whom, task, *header);
+    for (receivers group = COMMON; st == P2P_OK && group <= (task->each != NULL ? EMPTY : COMMON); group++)
+        st = send_to(self, group, task, *header);
     self->previous = header->round;
     return st;
 }

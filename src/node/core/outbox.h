@@ -13,8 +13,8 @@ void p2pi_outbox_free(p2pi_outbox *self);
 
 /** Send no short headers, because the link reads and changes the messages. */
 void p2pi_outbox_use_full_headers(p2pi_outbox *self);
-/** Set the votes on the end of the run (termination.h) for all further headers. asked: P2PI_FLAG_ASKED. */
-void p2pi_outbox_vote(p2pi_outbox *self, uint32_t calm, uint32_t stop, int asked);
+/** Set the votes on the end of the run (termination.h) for all further headers. stop_requested: P2PI_FLAG_STOP. */
+void p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop, int stop_requested);
 
 p2pi_header p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size_t len);
 /** Make a packet. payload NULL: the caller writes it. Returns NULL without memory, and logs that. */
@@ -29,7 +29,7 @@ int p2pi_outbox_control(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t ro
 void p2pi_outbox_flood(p2pi_outbox *self, size_t except, p2pi_kind kind, const void *payload, size_t len);
 /** Reply to the packet that is being received. Its sender need not be a neighbour. */
 void p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t len);
-/** Send a LATE or an OFFER of the current attempt. */
+/** Send a DROPPED or an OFFER of the current attempt. */
 void p2pi_outbox_notice(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason);
 
 /** Offset of the state in a STATE packet. */
@@ -39,7 +39,7 @@ p2pi_packet *p2pi_outbox_state(p2pi_outbox *self, size_t i, size_t len);
 
 /** Allow this number of buffers. P2P_ENOMEM. */
 p2p_status p2pi_outbox_reserve(p2pi_outbox *self, size_t buffers);
-/** Get a space: a buffer from which a message of exactly len bytes is sent without a copy. `user` is the outbox. */
+/** Get a buffer from which a message of exactly len bytes is sent without a copy. `user` is the outbox. */
 p2pi_place_fn p2pi_outbox_buffer;
 /** Return these buffers to the link. */
 void p2pi_outbox_clear(p2pi_outbox *self);

@@ -29,7 +29,7 @@ is_first(const p2pi_node_state *node, size_t i, p2pi_kind kind)
 void
 p2pi_quorum_delayed(const p2pi_node_state *node, size_t i, double seconds)
 {
-    if (is_first(node, i, P2PI_ALIVE))
+    if (is_first(node, i, P2PI_HEARTBEAT))
         p2pi_node_log(node, 1, "node %u delays round %u by %s or more; round-timeout limits this delay",
                       node->near.peers[i], node->round, p2p_quantity_format(P2P_TIME, seconds).s);
 }
@@ -48,9 +48,9 @@ p2pi_quorum_ignore(const p2pi_node_state *node, size_t i, p2pi_kind kind, const 
     p2pi_node_log(node, 1, "node %u reports %s; this is not confirmed, and is ignored", node->near.peers[i], claim);
 }
 
-/* The node at the head of a queue must give up first. Otherwise the nodes behind it would drop an honest node. */
+/* The node at the head of a queue must give up first. Otherwise the nodes that wait for it would drop an honest node. */
 static double
-patience(const p2pi_node_state *node)
+wait_seconds(const p2pi_node_state *node)
 {
     const p2pi_description *v = node->values;
 
@@ -62,13 +62,13 @@ p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since)
 {
     if (missing == 0 || missing > p2pi_doubted(node))
         *since = node->now;
-    return missing > p2pi_doubted(node) || (missing > 0 && node->now - *since < patience(node));
+    return missing > p2pi_doubted(node) || (missing > 0 && node->now - *since < wait_seconds(node));
 }
 
 int
 p2pi_quorum_excuses(const p2pi_node_state *node, size_t i)
 {
-    return p2pi_is_vacant(node, i) || (p2pi_doubted(node) > 0 && node->edges[i].standing >= P2PI_GONE);
+    return p2pi_is_vacant(node, i) || (p2pi_doubted(node) > 0 && node->edges[i].standing >= P2PI_DEPARTED);
 }
 
 int

@@ -46,12 +46,13 @@ p2pi_zstd_payload_pack(p2pi_zstd_payload **out, const uint8_t *bytes, size_t len
 }
 
 size_t
-p2pi_zstd_payload_length(const uint8_t *packed, size_t len, size_t most)
+p2pi_zstd_payload_length(const uint8_t *packed, size_t len, size_t maximum)
 {
     const unsigned long long length = ZSTD_getFrameContentSize(packed, len);
 
-    return length == ZSTD_CONTENTSIZE_UNKNOWN || length == ZSTD_CONTENTSIZE_ERROR || length > most ? 0
-                                                                                                   : (size_t)length;
+    return length == ZSTD_CONTENTSIZE_UNKNOWN || length == ZSTD_CONTENTSIZE_ERROR || length > maximum
+               ? 0
+               : (size_t)length;
 }
 
 p2p_status

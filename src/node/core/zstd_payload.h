@@ -20,8 +20,8 @@ typedef struct p2pi_zstd_payload p2pi_zstd_payload;
  */
 size_t p2pi_zstd_payload_pack(p2pi_zstd_payload **self, const uint8_t *bytes, size_t len, const uint8_t **packed);
 
-/** The unpacked length that the data declare, from 1 to `most`. Returns 0 if it is invalid. */
-size_t p2pi_zstd_payload_length(const uint8_t *packed, size_t len, size_t most);
+/** The unpacked length that the data declare, from 1 to `maximum`. Returns 0 if it is invalid. */
+size_t p2pi_zstd_payload_length(const uint8_t *packed, size_t len, size_t maximum);
 
 /** Unpack to exactly `length` bytes. P2P_EPROTO, P2P_ENOMEM. */
 p2p_status p2pi_zstd_payload_unpack(p2pi_zstd_payload **self, const uint8_t *packed, size_t len, uint8_t *bytes,

@@ -56,7 +56,7 @@ p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node)
         const size_t i = p2pi_neighbour_of(node, self->list[k].rank);
 
         self->list[k].rejected =
-            i != P2PI_NOBODY && (node->edges[i].standing == P2PI_BANNED || (node->ignored[i] >> P2PI_BYE & 1));
+            i != P2PI_NOBODY && (node->edges[i].standing == P2PI_QUARANTINED || (node->ignored[i] >> P2PI_BYE & 1));
     }
     return self->list;
 }

@@ -5,7 +5,7 @@
 #include <math.h>
 
 void
-p2pi_deadline_heard(p2pi_deadline *self, double silence)
+p2pi_deadline_received(p2pi_deadline *self, double silence)
 {
     self->longest = fmaxf(self->longest, (float)silence);
 }
@@ -30,7 +30,7 @@ p2pi_deadline_returned(p2pi_deadline *self, double seconds)
 }
 
 double
-p2pi_deadline_seconds(const p2pi_deadline *self, double least, double most)
+p2pi_deadline_seconds(const p2pi_deadline *self, double minimum, double maximum)
 {
     const size_t count = self->count < P2PI_SILENCES ? self->count : P2PI_SILENCES;
     double values[P2PI_SILENCES];
@@ -44,5 +44,5 @@ p2pi_deadline_seconds(const p2pi_deadline *self, double least, double most)
             values[i] = (double)fabsf(self->silence[i] - (float)middle);
         wanted = fmax(wanted, 2 * middle + 8 * p2pi_mean_without_extremes(values, count, (count - 1) / 2));
     }
-    return fmin(fmax(wanted, least), fmax(least, most));
+    return fmin(fmax(wanted, minimum), fmax(minimum, maximum));
 }

@@ -19,7 +19,7 @@ typedef struct {
 } p2pi_deadline;
 
 /** A message has arrived after this many seconds of silence. */
-void p2pi_deadline_heard(p2pi_deadline *self, double silence);
+void p2pi_deadline_received(p2pi_deadline *self, double silence);
 
 /** A round is over. */
 void p2pi_deadline_round(p2pi_deadline *self);
@@ -27,7 +27,7 @@ void p2pi_deadline_round(p2pi_deadline *self);
 /** The neighbour has exceeded a timeout of `seconds`, and has rejoined. */
 void p2pi_deadline_returned(p2pi_deadline *self, double seconds);
 
-/** The timeout in seconds, from `least` to `most`. */
-double p2pi_deadline_seconds(const p2pi_deadline *self, double least, double most);
+/** The timeout in seconds, from `minimum` to `maximum`. */
+double p2pi_deadline_seconds(const p2pi_deadline *self, double minimum, double maximum);
 
 #endif

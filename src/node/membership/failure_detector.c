@@ -7,12 +7,12 @@
 #include <p2popt/units.h>
 
 typedef struct {
-    int heard; /* since the last tick */
-    double heard_at;
+    int received; /* since the last tick */
+    double received_at;
     int down;       /* the connection is lost */
     double down_at; /* since this time */
     double overrun; /* timeout that the neighbour has exceeded; 0: none */
-    unsigned depth; /* in its last sign of life */
+    unsigned depth; /* in its last heartbeat */
     p2pi_deadline deadline;
 } timer;
 
@@ -32,13 +32,13 @@ p2pi_failure_detector_new(const p2pi_node_state *node)
 }
 
 void
-p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign_of_life sign)
+p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign sign)
 {
     timer *t = &self->of[i];
 
-    t->heard |= sign == P2PI_SIGN_MESSAGE;
+    t->received |= sign == P2PI_SIGN_MESSAGE;
     if (sign == P2PI_SIGN_EXPECTED || sign == P2PI_SIGN_REJOINED)
-        t->heard_at = self->node->now;
+        t->received_at = self->node->now;
     if (sign == P2PI_SIGN_REJOINED && t->overrun > 0)
         p2pi_deadline_returned(&t->deadline, t->overrun);
     if (sign == P2PI_SIGN_REJOINED || sign == P2PI_SIGN_STARTED)
@@ -56,12 +56,12 @@ p2pi_failure_detector_tick(p2pi_failure_detector *self)
     for (size_t i = 0; i < self->node->near.degree; i++) {
         timer *t = &self->of[i];
 
-        if (!t->heard)
+        if (!t->received)
             continue;
         if (p2pi_takes_part(self->node, i))
-            p2pi_deadline_heard(&t->deadline, self->node->now - t->heard_at);
-        t->heard = 0;
-        t->heard_at = self->node->now;
+            p2pi_deadline_received(&t->deadline, self->node->now - t->received_at);
+        t->received = 0;
+        t->received_at = self->node->now;
     }
 }
 
@@ -75,19 +75,19 @@ p2pi_failure_detector_round(p2pi_failure_detector *self)
 }
 
 double
-p2pi_failure_detector_heard_at(const p2pi_failure_detector *self, size_t i)
+p2pi_failure_detector_received_at(const p2pi_failure_detector *self, size_t i)
 {
-    return self->of[i].heard_at;
+    return self->of[i].received_at;
 }
 
 /* Before the rounds, a node may have much to compute. */
 double
 p2pi_failure_detector_seconds(const p2pi_failure_detector *self, size_t i)
 {
-    const double least = self->node->values->round_timeout, most = self->node->values->round_timeout_most;
+    const double minimum = self->node->values->round_timeout, maximum = self->node->values->round_timeout_most;
 
-    return self->node->phase == P2PI_RUNNING ? p2pi_deadline_seconds(&self->of[i].deadline, least, most)
-                                             : fmax(least, most);
+    return self->node->phase == P2PI_RUNNING ? p2pi_deadline_seconds(&self->of[i].deadline, minimum, maximum)
+                                             : fmax(minimum, maximum);
 }
 
 double
@@ -107,7 +107,7 @@ p2pi_failure_detector_confirmed(const p2pi_failure_detector *self)
 int
 p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double since)
 {
-    const double now = self->node->now, silence = now - fmax(self->of[i].heard_at, since);
+    const double now = self->node->now, silence = now - fmax(self->of[i].received_at, since);
     const double delay = fmin(self->node->values->round_timeout / 4, 1);
     timer *t = &self->of[i];
 
@@ -115,7 +115,7 @@ p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double sinc
         t->overrun = p2pi_failure_detector_seconds(self, i);
         return p2pi_because(1, "silent for %s", p2p_quantity_format(P2P_TIME, t->overrun).s);
     }
-    return t->down && now - t->down_at > delay && now - t->heard_at > delay
+    return t->down && now - t->down_at > delay && now - t->received_at > delay
                ? p2pi_because(1, "the connection is lost")
                : 0;
 }

@@ -15,15 +15,15 @@ typedef enum {
     P2PI_SIGN_STARTED,  /* the neighbour has a new session */
     P2PI_SIGN_CONNECTED,
     P2PI_SIGN_DISCONNECTED
-} p2pi_sign_of_life;
+} p2pi_sign;
 
-void p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign_of_life sign);
+void p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign sign);
 void p2pi_failure_detector_tick(p2pi_failure_detector *self);
 /** A round is complete. */
 void p2pi_failure_detector_round(p2pi_failure_detector *self);
 
 /** Time of the last message of a neighbour. */
-double p2pi_failure_detector_heard_at(const p2pi_failure_detector *self, size_t i);
+double p2pi_failure_detector_received_at(const p2pi_failure_detector *self, size_t i);
 /** Seconds of silence after which a neighbour has failed. */
 double p2pi_failure_detector_seconds(const p2pi_failure_detector *self, size_t i);
 /** The longest such timeout that f + 1 live neighbours have. With fewer neighbours, it is round-timeout-most. */

@@ -181,7 +181,7 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
     memset(out, 0, sizeof *out);
     if ((st = add_fixed(&out->hello, node, problem)) != P2P_OK)
         return st;
-    out->kinship = p2pi_hello_fingerprint(&out->hello);
+    out->run_id = p2pi_hello_fingerprint(&out->hello);
     if ((st = add_layers(&out->hello, problem)) != P2P_OK || (st = add_window(&out->hello, problem)) != P2P_OK ||
         (st = add_changeable(&out->hello, node->values, data)) != P2P_OK)
         return st;

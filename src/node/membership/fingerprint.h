@@ -9,7 +9,7 @@ typedef struct {
     p2pi_hello hello;
     const char *const *columns; /* names of the columns in the hello, or NULL */
     uint64_t fingerprint;
-    uint64_t kinship; /* fingerprint without the settings that may change when a run resumes */
+    uint64_t run_id; /* fingerprint without the settings that may change when a run resumes */
 } p2pi_settings;
 
 /**

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-static const double retry = 1;     /* seconds between two hellos */
-static const double suspicion = 4; /* seconds without a connection until a warning; a power of two */
+static const double retry = 1;      /* seconds between two hellos */
+static const double warn_after = 4; /* seconds without a connection until a warning; a power of two */
 
 struct p2pi_handshake {
     const p2pi_node_state *node;
@@ -18,9 +18,9 @@ struct p2pi_handshake {
     const uint8_t *hello;
     size_t hello_len;
     const char *const *columns;
-    double alive_at;    /* time of the last sign of life of this node */
-    double patience;    /* seconds after the start at which the missing neighbours are logged next */
-    double waits_since; /* for p2pi_quorum_waits; NaN: the node has not started */
+    double heartbeat_at; /* time of the last heartbeat of this node */
+    double log_after;    /* seconds after the start at which the missing neighbours are logged next */
+    double waits_since;  /* for p2pi_quorum_waits; NaN: the node has not started */
     p2pi_session of[];
 };
 
@@ -28,8 +28,8 @@ p2pi_handshake *
 p2pi_handshake_new(p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_hello *hello, const char *const *columns)
 {
     uint8_t *copy = p2pi_arena_take(node->arena, hello->len);
-    p2pi_handshake *self =
-        P2PI_COMPONENT(p2pi_handshake, node, .outbox = outbox, .columns = columns, .patience = 1, .waits_since = NAN);
+    p2pi_handshake *self = P2PI_COMPONENT(p2pi_handshake, node, .outbox = outbox, .columns = columns, .log_after = 1,
+                                          .waits_since = NAN);
 
     if (self == NULL || copy == NULL)
         return NULL;
@@ -42,7 +42,7 @@ p2pi_handshake_new(p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_hello 
 }
 
 int
-p2pi_handshake_met(const p2pi_handshake *self, size_t i)
+p2pi_handshake_is_done(const p2pi_handshake *self, size_t i)
 {
     return self->of[i].greeted && self->of[i].welcomed;
 }
@@ -175,7 +175,7 @@ count_missing(const p2pi_handshake *self)
     size_t missing = 0;
 
     for (size_t i = 0; i < self->node->near.degree; i++)
-        missing += !p2pi_quorum_excuses(self->node, i) && !p2pi_handshake_met(self, i);
+        missing += !p2pi_quorum_excuses(self->node, i) && !p2pi_handshake_is_done(self, i);
     return missing;
 }
 
@@ -195,7 +195,7 @@ list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
     for (size_t i = 0; i < node->near.degree; i++) {
         const char *endpoint = p2p_swarm_endpoint(node->swarm, node->near.peers[i]), *why = node->edges[i].why;
 
-        if (!p2pi_is_vacant(node, i) && !p2pi_handshake_met(self, i))
+        if (!p2pi_is_vacant(node, i) && !p2pi_handshake_is_done(self, i))
             p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u%s%s: %s", text[0] ? "; " : "", node->near.peers[i],
                              endpoint ? " at " : "", endpoint ? endpoint : "", why[0] ? why : "no answer");
     }
@@ -205,12 +205,12 @@ list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
 
 /* A neighbour that has completed all its handshakes has begun the agreement, in which silence counts as a failure. */
 static void
-send_alive(p2pi_handshake *self)
+send_heartbeats(p2pi_handshake *self)
 {
-    self->alive_at = self->node->now;
+    self->heartbeat_at = self->node->now;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if (p2pi_handshake_met(self, i))
-            p2pi_outbox_control(self->outbox, i, P2PI_ALIVE, 0, NULL, 0);
+        if (p2pi_handshake_is_done(self, i))
+            p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, 0, NULL, 0);
 }
 
 /* A node cannot distinguish a neighbour that has not started from one that it cannot reach in either direction. */
@@ -240,17 +240,17 @@ p2pi_handshake_wait(p2pi_handshake *self, double started)
         node->tolerated == 0 || count_missing(self) > p2pi_doubted(node) ? node->values->connect_timeout : INFINITY;
     char missing[P2PI_WHY_ALL] = "";
 
-    if (node->now - fmax(self->alive_at, started) >= fmin(node->values->round_timeout / 4, 1))
-        send_alive(self);
-    if (waited <= timeout && waited < self->patience)
+    if (node->now - fmax(self->heartbeat_at, started) >= fmin(node->values->round_timeout / 4, 1))
+        send_heartbeats(self);
+    if (waited <= timeout && waited < self->log_after)
         return P2P_OK;
     list_missing(self, missing);
     if (waited > timeout)
         return p2p_fail(P2P_ETIMEDOUT, "node %u: the swarm is not complete after %s: %s", node->rank,
                         p2p_quantity_format(P2P_TIME, timeout).s, missing);
     p2pi_node_log(node, 2, "waiting for %s", missing);
-    if (self->patience == suspicion)
+    if (self->log_after == warn_after)
         warn_of_nat(self);
-    self->patience *= 2;
+    self->log_after *= 2;
     return P2P_OK;
 }

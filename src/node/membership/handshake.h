@@ -15,7 +15,7 @@ p2pi_handshake *p2pi_handshake_new(p2pi_node_state *node, p2pi_outbox *outbox, c
                                    const char *const *columns);
 
 /** Returns 1 if the handshake is complete in both directions. */
-int p2pi_handshake_met(const p2pi_handshake *self, size_t i);
+int p2pi_handshake_is_done(const p2pi_handshake *self, size_t i);
 
 /** Send a hello, unless the last one was answered or is less than a second old. */
 void p2pi_handshake_greet(p2pi_handshake *self, size_t i);

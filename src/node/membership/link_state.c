@@ -27,7 +27,7 @@ struct p2pi_link_state {
     size_t count, capacity;
     size_t failed;     /* nodes that are out of reach and have not left */
     double second;     /* start of the current second */
-    double refresh_at; /* 0: not yet planned */
+    double refresh_at; /* 0: not yet set */
     p2pi_link_state_quorum claims;
     p2pi_absences absences;
 };
@@ -91,7 +91,7 @@ is_up(const p2pi_link_state *self, uint32_t a, uint32_t b)
 
 /* Write the ranks of the nodes that are not reached, as in "3, 5-7". */
 static void
-list_lost(const uint32_t *reached, size_t n, char *text, size_t cap)
+list_failed(const uint32_t *reached, size_t n, char *text, size_t cap)
 {
     for (size_t i = 0; i < n; i++) {
         size_t first = i;
@@ -206,11 +206,11 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
 {
     const p2pi_node_state *node = self->node;
     const size_t n = p2p_swarm_size(node->swarm), reached = self->graph->reached, before = self->failed;
-    char lost[200] = "";
+    char failed[200] = "";
 
     mark_leavers(self, marks);
     self->failed = count_failed(node, marks);
-    list_lost(marks, n, lost, sizeof lost);
+    list_failed(marks, n, failed, sizeof failed);
     if (reached == n)
         p2pi_node_log(node, 2, "all %zu nodes are in reach again", n);
     else if (self->failed == 0)
@@ -218,7 +218,7 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
     else
         p2pi_node_log(node, self->failed != before ? 1 : 2,
                       "%zu of %zu nodes are in reach, and continue to the optimum of their own data; failed: %s",
-                      reached, n, lost);
+                      reached, n, failed);
 }
 
 static void
@@ -257,7 +257,7 @@ flood(p2pi_link_state *self, const record *r, size_t except)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    p2pi_outbox_flood(self->outbox, except, P2PI_EDGE, bytes, p2pi_edge_write(bytes, &r->last));
+    p2pi_outbox_flood(self->outbox, except, P2PI_LINK_STATE, bytes, p2pi_edge_write(bytes, &r->last));
 }
 
 /* A node whose edge is up again has restarted, so it can fail later. */
@@ -433,6 +433,6 @@ p2pi_link_state_repeat(p2pi_link_state *self, size_t i)
     uint8_t bytes[P2PI_CONTROL_MAX];
 
     for (size_t k = 0; k < self->count; k++)
-        p2pi_outbox_control(self->outbox, i, P2PI_EDGE, self->node->round, bytes,
+        p2pi_outbox_control(self->outbox, i, P2PI_LINK_STATE, self->node->round, bytes,
                             p2pi_edge_write(bytes, &self->edges[k].last));
 }

@@ -19,7 +19,7 @@ p2pi_absences *p2pi_link_state_absences(p2pi_link_state *self);
 
 /** Report that the edge to a neighbour is up or down. */
 void p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up);
-/** Process an EDGE message. P2PI_ACCEPTED: the update is new. */
+/** Process a LINK_STATE message. P2PI_ACCEPTED: the update is new. */
 p2pi_change p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message);
 /**
  * After each round and tick: send the updates that the rate limit has delayed, repeat old ones, and log unconfirmed

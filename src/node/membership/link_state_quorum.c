@@ -3,7 +3,7 @@
 #include "base/grow.h"
 #include "node/core/quorum.h"
 
-typedef struct p2pi_edge_claim {
+typedef struct p2pi_unconfirmed_update {
     p2pi_edge edge;
     size_t from;
     uint32_t round; /* in which it was received */
@@ -64,6 +64,6 @@ p2pi_link_state_quorum_review(const p2pi_link_state_quorum *self, const p2pi_nod
 
         if (!c->edge.up && (is_live(node, c->edge.low) || is_live(node, c->edge.high)) &&
             node->round - c->round > p2p_swarm_size(node->swarm))
-            p2pi_quorum_ignore(node, c->from, P2PI_EDGE, "a failure of edge %u-%u", c->edge.low, c->edge.high);
+            p2pi_quorum_ignore(node, c->from, P2PI_LINK_STATE, "a failure of edge %u-%u", c->edge.low, c->edge.high);
     }
 }

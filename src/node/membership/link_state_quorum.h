@@ -6,7 +6,7 @@
 
 /** Set all members to 0 first. The owner frees `items`. There is at most one for each neighbour and edge. */
 typedef struct {
-    struct p2pi_edge_claim *items;
+    struct p2pi_unconfirmed_update *items;
     size_t count, capacity;
 } p2pi_link_state_quorum;
 

@@ -11,14 +11,14 @@ enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };
 typedef struct {
     int end, status;
     uint32_t round; /* 0 after a failure, which nodes notice in different rounds */
-} farewell;
+} end_report;
 
 typedef struct {
     uint32_t margin; /* number of rounds by which the next offer is ahead */
-    uint32_t named;  /* round of the attempt that the last LATE has ended */
+    uint32_t named;  /* round of the attempt that the last DROPPED message has ended */
     double offered_at;
-    farewell bye;
-    unsigned char overdue; /* signs of life that arrived instead of the state */
+    end_report bye;
+    unsigned char overdue; /* heartbeats that arrived instead of the state */
 } member;
 
 struct p2pi_members {
@@ -88,26 +88,26 @@ p2pi_members_explain(p2pi_members *self, size_t i, const char *why)
 }
 
 static void
-send_late(p2pi_members *self, size_t i)
+send_dropped(p2pi_members *self, size_t i)
 {
-    p2pi_outbox_notice(self->outbox, i, P2PI_LATE, self->node->round, self->edges[i].why);
+    p2pi_outbox_notice(self->outbox, i, P2PI_DROPPED, self->node->round, self->edges[i].why);
 }
 
 int
-p2pi_members_drop(p2pi_members *self, size_t i, int tell, const char *why)
+p2pi_members_drop(p2pi_members *self, size_t i, int notify, const char *why)
 {
     const p2pi_node_state *node = self->node;
-    const int gone = self->edges[i].leaving;
+    const int departed = self->edges[i].leaving;
 
     p2pi_members_explain(self, i, why);
     self->edges[i].restore = P2PI_NEVER;
     if (!p2pi_takes_part(node, i))
         return 0;
-    p2pi_members_set(self, i, gone ? P2PI_GONE : P2PI_ABSENT);
+    p2pi_members_set(self, i, departed ? P2PI_DEPARTED : P2PI_ABSENT);
     p2pi_node_log(node, p2pi_has_left(node, i) ? 2 : 1, "node %u is %s from round %u: %s", node->near.peers[i],
-                  gone ? "gone" : "absent", node->round, self->edges[i].why);
-    if (tell)
-        send_late(self, i);
+                  departed ? "gone" : "absent", node->round, self->edges[i].why);
+    if (notify)
+        send_dropped(self, i);
     return 1;
 }
 
@@ -118,7 +118,7 @@ p2pi_members_greeted(p2pi_members *self, size_t i, int restarted)
     if (!restarted)
         return;
     self->edges[i].leaving = 0;
-    if (self->edges[i].standing == P2PI_GONE)
+    if (self->edges[i].standing == P2PI_DEPARTED)
         self->edges[i].standing = P2PI_ABSENT;
 }
 
@@ -128,7 +128,7 @@ void
 p2pi_members_invite(p2pi_members *self, size_t i)
 {
     if (self->edges[i].standing == P2PI_ABSENT && self->edges[i].restore == P2PI_NEVER)
-        send_late(self, i);
+        send_dropped(self, i);
 }
 
 static int
@@ -189,7 +189,7 @@ is_outdated(const p2pi_edge_state *edge, const p2pi_notice *notice)
 }
 
 static p2pi_change
-check_late(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_notice *notice)
+check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_notice *notice)
 {
     const uint32_t named = self->of[i].named = named_round(self, i);
 
@@ -229,8 +229,8 @@ p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p
                             h->round, h->sender, last, self->node->rank);
     if (notice->session != self->node->session)
         return P2PI_NO_CHANGE;
-    return h->kind == P2PI_LATE ? check_late(self, message->from, h, notice)
-                                : check_offer(self, message->from, h, notice);
+    return h->kind == P2PI_DROPPED ? check_dropped(self, message->from, h, notice)
+                                   : check_offer(self, message->from, h, notice);
 }
 
 void
@@ -240,7 +240,7 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
     const p2pi_header *h = &message->header;
     p2pi_edge_state *edge = &self->edges[i];
 
-    if (h->kind == P2PI_LATE && edge->standing != P2PI_ABSENT)
+    if (h->kind == P2PI_DROPPED && edge->standing != P2PI_ABSENT)
         return;
     edge->attempt = notice->attempt;
     edge->restore = P2PI_NEVER;
@@ -250,14 +250,14 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
         edge->restore = h->round;
         self->paused_at = NAN;
     } else
-        send_late(self, i);
+        send_dropped(self, i);
 }
 
-/* The neighbour sends its state when it begins the round. At its first sign of life, it may be about to do so. */
+/* The neighbour sends its state when it begins the round. At its first heartbeat, it may be about to do so. */
 p2pi_change
-p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *alive)
+p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat)
 {
-    if (alive->header.round >= self->node->round && ++self->of[alive->from].overdue > 1)
+    if (heartbeat->header.round >= self->node->round && ++self->of[heartbeat->from].overdue > 1)
         return p2pi_because(P2PI_LOST, "its state was lost in transit");
     return P2PI_NO_CHANGE;
 }
@@ -266,9 +266,9 @@ p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *alive)
 
 /* Before the first round, any bye shows that the swarm cannot begin. */
 static int
-confirms(const p2pi_members *self, size_t i, const farewell *a)
+confirms(const p2pi_members *self, size_t i, const end_report *a)
 {
-    const farewell *b = &self->of[i].bye;
+    const end_report *b = &self->of[i].bye;
 
     if (self->node->phase < P2PI_JOINING)
         return self->edges[i].leaving != 0;
@@ -281,14 +281,14 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
     size_t count = 0;
 
     self->edges[i].leaving = bye->end == P2P_END_LEFT ? P2PI_LEAVES : P2PI_ENDS;
-    self->of[i].bye = (farewell){ bye->end, bye->status, bye->status == P2P_OK ? round : 0 };
+    self->of[i].bye = (end_report){ bye->end, bye->status, bye->status == P2P_OK ? round : 0 };
     self->paused_at = NAN;
     if (bye->reason[0] && p2pi_doubted(self->node) > 0)
         snprintf(self->edges[i].why, P2PI_WHY, "it has ended, and claims \"%.170s\"", bye->reason);
     else
         p2pi_members_explain(self, i, bye->reason[0] ? bye->reason : "it has ended");
     if (self->edges[i].standing == P2PI_ABSENT)
-        self->edges[i].standing = P2PI_GONE;
+        self->edges[i].standing = P2PI_DEPARTED;
     for (size_t k = 0; k < self->node->near.degree; k++)
         count += (size_t)confirms(self, k, &self->of[i].bye);
     return count > p2pi_doubted(self->node);
@@ -316,25 +316,26 @@ p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int awaits_
 {
     const p2pi_node_state *node = self->node;
     const double timeout = node->values->connect_timeout;
-    char lost[P2PI_WHY_ALL] = "";
-    int hope = awaits_root && p2pi_members_all_left(self);
+    char failed[P2PI_WHY_ALL] = "";
+    int can_rejoin = awaits_root && p2pi_members_all_left(self);
 
     if (node->now - self->paused_at <= timeout)
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++) {
-        hope |= self->edges[i].standing == P2PI_ABSENT && !(ignored != NULL && ignored[node->near.peers[i]]);
-        p2pi_text_append(lost, sizeof lost, "%snode %u: %s", i ? "; " : "", node->near.peers[i], self->edges[i].why);
+        can_rejoin |= self->edges[i].standing == P2PI_ABSENT && !(ignored != NULL && ignored[node->near.peers[i]]);
+        p2pi_text_append(failed, sizeof failed, "%snode %u: %s", i ? "; " : "", node->near.peers[i],
+                         self->edges[i].why);
     }
     if (p2pi_members_paused(self))
         return p2p_fail(P2P_ETIMEDOUT,
                         "node %u: no neighbour is left after round %u, and none has rejoined in %s: %s", node->rank,
-                        node->round, p2p_quantity_format(P2P_TIME, timeout).s, lost);
-    if (!hope)
+                        node->round, p2p_quantity_format(P2P_TIME, timeout).s, failed);
+    if (!can_rejoin)
         return p2p_fail(P2P_ETIMEDOUT, "node %u: no neighbour is left after round %u: %s", node->rank, node->round,
-                        lost);
+                        failed);
     self->paused_at = node->now;
     if (logs)
         p2pi_node_log(node, 1, "no neighbour is left after round %u, waiting for a neighbour for up to %s: %s",
-                      node->round, p2p_quantity_format(P2P_TIME, timeout).s, lost);
+                      node->round, p2p_quantity_format(P2P_TIME, timeout).s, failed);
     return P2P_OK;
 }

@@ -1,7 +1,7 @@
 /*
  * Membership: the state of the edges to the neighbours.
  *
- * An edge can fail at any time. It is restored in three steps. A LATE message reports the round of its sender. The
+ * An edge can fail at any time. It is restored in three steps. A DROPPED message reports the round of its sender. The
  * end with the lower rank then offers a round that both have yet to reach. At the start of that round, both ends send
  * their state. All these messages carry the number of the attempt, so that a delayed or repeated message does not end
  * an edge that was restored since.
@@ -25,20 +25,20 @@ uint32_t p2pi_members_next_restore(const p2pi_members *self);
 void p2pi_members_set(p2pi_members *self, size_t i, p2pi_standing standing);
 /** Set the reason why an edge is down. */
 void p2pi_members_explain(p2pi_members *self, size_t i, const char *why);
-/** Take an edge down, and send a notice to the neighbour if `tell` is set. Returns 0 if it was down already. */
-int p2pi_members_drop(p2pi_members *self, size_t i, int tell, const char *why);
+/** Take an edge down, and send a notice to the neighbour if `notify` is set. Returns 0 if it was down already. */
+int p2pi_members_drop(p2pi_members *self, size_t i, int notify, const char *why);
 /** The neighbour repeats the handshake, so attempts are counted from 0. restarted: it has a new session. */
 void p2pi_members_greeted(p2pi_members *self, size_t i, int restarted);
 
-/** Send a LATE message if the edge is down and has no restore round. */
+/** Send a DROPPED message if the edge is down and has no restore round. */
 void p2pi_members_invite(p2pi_members *self, size_t i);
-/** Check a LATE or an OFFER. P2PI_ACCEPTED or P2PI_CLOSED: apply the change, then call p2pi_members_negotiate. */
+/** Check a DROPPED or an OFFER. P2PI_ACCEPTED or P2PI_CLOSED: apply the change, then call p2pi_members_negotiate. */
 p2pi_change p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice);
 /** Offer, accept or decline a restore round. begun: the current round has begun. */
 void p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice,
                             int begun);
-/** An awaited neighbour has sent a sign of life instead of its state. P2PI_LOST: the state will not arrive. */
-p2pi_change p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *alive);
+/** An awaited neighbour has sent a heartbeat instead of its state. P2PI_LOST: the state will not arrive. */
+p2pi_change p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat);
 
 /** Record the bye of a neighbour. Returns 1 if f + 1 neighbours have ended in the same way. */
 int p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t round);

@@ -108,7 +108,7 @@ p2pi_quarantine_strike(p2pi_quarantine *self, size_t i)
 {
     self->total.invalid++;
     self->of[i].intake.invalid++;
-    if (self->node->edges[i].standing == P2PI_BANNED)
+    if (self->node->edges[i].standing == P2PI_QUARANTINED)
         return P2PI_NO_CHANGE;
     if (++self->of[i].strikes >= P2PI_STRIKES)
         return P2PI_EXPELLED;
@@ -182,7 +182,7 @@ p2pi_quarantine_admit(p2pi_quarantine *self, size_t i, p2pi_rate_limit limit)
 {
     const p2pi_node_state *node = self->node;
 
-    if (node->edges[i].standing == P2PI_BANNED) {
+    if (node->edges[i].standing == P2PI_QUARANTINED) {
         node->link->vt->disconnect(node->link);
         return P2PI_NO_CHANGE;
     }
@@ -252,8 +252,8 @@ can_spare_one(const p2pi_quarantine *self)
     size_t suspended = 0, remaining = 0;
 
     for (size_t i = 0; i < node->near.degree; i++) {
-        suspended += node->edges[i].standing == P2PI_BANNED && self->of[i].backoff > 0;
-        remaining += node->edges[i].standing < P2PI_GONE;
+        suspended += node->edges[i].standing == P2PI_QUARANTINED && self->of[i].backoff > 0;
+        remaining += node->edges[i].standing < P2PI_DEPARTED;
     }
     return suspended < node->tolerated && remaining > node->tolerated + 1;
 }

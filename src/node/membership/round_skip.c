@@ -4,28 +4,28 @@
 
 #include <math.h>
 
-/* A component that is more than 2 diameters + FAR rounds behind skips rounds instead of computing them. */
+/* A component that lags by more than 2 diameters + FAR rounds skips them instead of computing them. */
 enum { FAR = 8 };
 
-static const p2pi_skip no_plan = { P2PI_NEVER, P2PI_NEVER };
+static const p2pi_skip no_skip = { P2PI_NEVER, P2PI_NEVER };
 
 typedef struct {
-    uint32_t target; /* round to which the neighbour plans to skip */
-    uint32_t round;  /* of its last notice or sign of life */
-    double heard_at; /* time of this message */
+    uint32_t target;    /* round to which the neighbour will skip */
+    uint32_t round;     /* of its last notice or heartbeat */
+    double received_at; /* time of this message */
 } neighbour;
 
 struct p2pi_round_skip {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    p2pi_skip plan;
+    p2pi_skip skip;
     neighbour of[];
 };
 
 p2pi_round_skip *
 p2pi_round_skip_new(const p2pi_node_state *node, p2pi_outbox *outbox)
 {
-    return P2PI_COMPONENT(p2pi_round_skip, node, .outbox = outbox, .plan = no_plan);
+    return P2PI_COMPONENT(p2pi_round_skip, node, .outbox = outbox, .skip = no_skip);
 }
 
 /* Returns 1 if f + 1 neighbours wait for this node at the round or later, or if f = 0. */
@@ -44,14 +44,14 @@ announce(p2pi_round_skip *self, size_t except)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    p2pi_outbox_flood(self->outbox, except, P2PI_SKIP, bytes, p2pi_skip_write(bytes, &self->plan));
+    p2pi_outbox_flood(self->outbox, except, P2PI_SKIP, bytes, p2pi_skip_write(bytes, &self->skip));
 }
 
 void
 p2pi_round_skip_note(p2pi_round_skip *self, const p2pi_node_message *message)
 {
     self->of[message->from].round = message->header.round;
-    self->of[message->from].heard_at = self->node->now;
+    self->of[message->from].received_at = self->node->now;
 }
 
 static int
@@ -60,7 +60,7 @@ is_far_ahead(const p2pi_round_skip *self, size_t i)
     const p2pi_node_state *node = self->node;
 
     return self->of[i].round > (uint64_t)node->round + FAR &&
-           node->now - self->of[i].heard_at <= fmax(node->values->round_timeout, node->values->round_timeout_most);
+           node->now - self->of[i].received_at <= fmax(node->values->round_timeout, node->values->round_timeout_most);
 }
 
 int
@@ -117,21 +117,21 @@ p2pi_round_skip_propose(p2pi_round_skip *self, uint32_t to)
 {
     const p2pi_node_state *node = self->node;
 
-    if (self->plan.at != P2PI_NEVER || to - node->round <= 2 * node->graph.diameter + FAR || !is_confirmed(node, to))
+    if (self->skip.at != P2PI_NEVER || to - node->round <= 2 * node->graph.diameter + FAR || !is_confirmed(node, to))
         return;
-    self->plan = (p2pi_skip){ node->round + node->graph.diameter, to };
+    self->skip = (p2pi_skip){ node->round + node->graph.diameter, to };
     announce(self, P2PI_NOBODY);
 }
 
-/* With f > 0, a plan is forwarded only when it is executed. Otherwise a neighbour could make this node flood the others. */
+/* With f > 0, a skip is forwarded only when it is executed. Otherwise a neighbour could make this node flood the others. */
 static void
-adopt(p2pi_round_skip *self, p2pi_skip plan, size_t from)
+adopt(p2pi_round_skip *self, p2pi_skip skip, size_t from)
 {
-    if (!is_confirmed(self->node, plan.to)) {
-        p2pi_quorum_ignore(self->node, from, P2PI_SKIP, "a skip from round %u to %u", plan.at, plan.to);
+    if (!is_confirmed(self->node, skip.to)) {
+        p2pi_quorum_ignore(self->node, from, P2PI_SKIP, "a skip from round %u to %u", skip.at, skip.to);
         return;
     }
-    self->plan = plan;
+    self->skip = skip;
     if (p2pi_doubted(self->node) == 0)
         announce(self, from);
 }
@@ -140,18 +140,18 @@ p2pi_change
 p2pi_round_skip_take(p2pi_round_skip *self, const p2pi_node_message *message)
 {
     const uint32_t last = (uint32_t)self->node->values->rounds;
-    p2pi_skip plan;
+    p2pi_skip skip;
 
-    if (p2pi_skip_read(message->payload, message->header.payload, &plan) != P2P_OK)
+    if (p2pi_skip_read(message->payload, message->header.payload, &skip) != P2P_OK)
         return P2PI_INVALID;
-    if (plan.to >= last)
-        return p2pi_because(P2PI_INVALID, "skip to round %u: expected less than the %u rounds of the run", plan.to,
+    if (skip.to >= last)
+        return p2pi_because(P2PI_INVALID, "skip to round %u: expected less than the %u rounds of the run", skip.to,
                             last);
-    self->of[message->from].target = plan.to;
-    if (self->node->phase == P2PI_RUNNING && plan.at >= self->node->round &&
-        (p2pi_doubted(self->node) == 0 || plan.at - self->node->round <= 2 * p2p_swarm_size(self->node->swarm)) &&
-        (plan.at < self->plan.at || (plan.at == self->plan.at && plan.to < self->plan.to)))
-        adopt(self, plan, message->from);
+    self->of[message->from].target = skip.to;
+    if (self->node->phase == P2PI_RUNNING && skip.at >= self->node->round &&
+        (p2pi_doubted(self->node) == 0 || skip.at - self->node->round <= 2 * p2p_swarm_size(self->node->swarm)) &&
+        (skip.at < self->skip.at || (skip.at == self->skip.at && skip.to < self->skip.to)))
+        adopt(self, skip, message->from);
     return P2PI_NO_CHANGE;
 }
 
@@ -160,21 +160,21 @@ p2pi_round_skip_repeat(p2pi_round_skip *self, size_t i)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    if (self->plan.at != P2PI_NEVER)
+    if (self->skip.at != P2PI_NEVER)
         p2pi_outbox_control(self->outbox, i, P2PI_SKIP, self->node->round, bytes,
-                            p2pi_skip_write(bytes, &self->plan));
+                            p2pi_skip_write(bytes, &self->skip));
 }
 
 uint32_t
 p2pi_round_skip_round(p2pi_round_skip *self)
 {
-    const p2pi_skip plan = self->plan;
+    const p2pi_skip skip = self->skip;
 
-    if (plan.at == self->node->round && p2pi_doubted(self->node) > 0)
+    if (skip.at == self->node->round && p2pi_doubted(self->node) > 0)
         announce(self, P2PI_NOBODY);
-    if (plan.at <= self->node->round)
-        self->plan = no_plan;
-    return plan.at == self->node->round ? plan.to : self->node->round;
+    if (skip.at <= self->node->round)
+        self->skip = no_skip;
+    return skip.at == self->node->round ? skip.to : self->node->round;
 }
 
 uint32_t

@@ -1,9 +1,9 @@
 /*
- * Skipped rounds. When a partition ends, the component that is behind continues at the round at which the other one
- * waits for it. All nodes of the component must skip after the same round. The plan is flooded one graph diameter
- * ahead, so that every node has it by then. The earlier of two plans cancels the later one.
+ * Skipped rounds. When a partition ends, the component with fewer rounds continues at the round at which the other one
+ * waits for it. All nodes of the component must skip after the same round. The skip is flooded one graph diameter
+ * ahead, so that every node has it by then. The earlier of two skips cancels the later one.
  *
- * If the aggregator tolerates f Byzantine nodes, a node follows a plan only if more than f of its neighbours wait for
+ * If the aggregator tolerates f Byzantine nodes, a node follows a skip only if more than f of its neighbours wait for
  * it at the named round or later. The other nodes drop a node that does not follow, and it rejoins by itself.
  */
 #ifndef P2PI_ROUND_SKIP_H
@@ -15,7 +15,7 @@ typedef struct p2pi_round_skip p2pi_round_skip;
 
 p2pi_round_skip *p2pi_round_skip_new(const p2pi_node_state *node, p2pi_outbox *outbox);
 
-/** Note the round of a LATE message or a sign of life. */
+/** Note the round of a DROPPED message or a heartbeat. */
 void p2pi_round_skip_note(p2pi_round_skip *self, const p2pi_node_message *message);
 /**
  * Returns 0 if the node is alone, and the round of this neighbour still lacks its confirmation. The node must
@@ -26,17 +26,17 @@ int p2pi_round_skip_can_reach(const p2pi_round_skip *self, size_t i);
 int p2pi_round_skip_is_awaited(const p2pi_round_skip *self);
 /** Returns 1 if a node without live neighbours may continue at this round. */
 int p2pi_round_skip_allows(const p2pi_round_skip *self, uint32_t to);
-/** The restore round to aim at: `next`, the earliest one, unless at most f neighbours hold the node far behind the others. */
+/** The restore round to aim at: `next`, the earliest one, or a much later one if at most f neighbours are near it. */
 uint32_t p2pi_round_skip_goal(const p2pi_round_skip *self, uint32_t next);
-/** Plan to skip to a later round, if it is far enough ahead. */
+/** Schedule a skip to a later round, if it is far enough ahead. */
 void p2pi_round_skip_propose(p2pi_round_skip *self, uint32_t to);
 /** Process a SKIP message. */
 p2pi_change p2pi_round_skip_take(p2pi_round_skip *self, const p2pi_node_message *message);
-/** Send the plan to a neighbour that has rejoined. */
+/** Send the skip to a neighbour that has rejoined. */
 void p2pi_round_skip_repeat(p2pi_round_skip *self, size_t i);
 /** Call this before each round. Returns the round at which the node continues. */
 uint32_t p2pi_round_skip_round(p2pi_round_skip *self);
-/** The round to which a neighbour has planned to skip; 0: none. */
+/** The round to which a neighbour will skip; 0: none. */
 uint32_t p2pi_round_skip_target(const p2pi_round_skip *self, size_t i);
 
 #endif

@@ -58,7 +58,7 @@ check_session(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_node_state *node = &self->node;
     const size_t i = message->from;
-    const int drops_edge = message->header.kind == P2PI_LATE;
+    const int drops_edge = message->header.kind == P2PI_DROPPED;
 
     if (!p2pi_inbox_complete(self->inbox, message))
         return P2PI_UNNEEDED;

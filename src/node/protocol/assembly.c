@@ -46,7 +46,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     p2p_status st;
 
     node->fingerprint = settings->fingerprint;
-    self->given.kinship = settings->kinship;
+    self->given.run_id = settings->run_id;
     p2pi_termination_start(&self->termination);
     node->ignored = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *node->ignored);
     if (outbox == NULL || node->ignored == NULL || (self->inbox = p2pi_inbox_new(node)) == NULL ||
@@ -67,7 +67,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
     if (self->given.attack != NULL)
         p2pi_outbox_use_full_headers(outbox);
-    if ((st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->kinship)) != P2P_OK)
+    if ((st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id)) != P2P_OK)
         return st;
     return p2pi_signed_digests_open(&self->signed_digests, node, outbox, config->identity, byzantine);
 }
@@ -88,8 +88,8 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
                                     .user = config->user };
     self->mode = &p2pi_synchronous_mode;
     self->given.validation = config->validation;
-    self->guide = P2PI_NOBODY;
-    self->run.began = self->end.asked_at = NAN;
+    self->join_from = P2PI_NOBODY;
+    self->run.began = self->end.requested_at = NAN;
     if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK ||
         (st = p2pi_swarm_tolerance(config->swarm, &self->node.tolerated)) != P2P_OK ||
         (st = take_filter(self, config)) != P2P_OK || (st = p2pi_loading_begin(self, config->problem)) != P2P_OK ||

@@ -9,7 +9,7 @@ p2pi_changes_graph(p2pi_machine *self)
 {
     if (self->node.phase == P2PI_RUNNING)
         p2pi_engine_changed(self->engine, self->node.graph.down > 0);
-    self->apart = 1;
+    self->edges_changed = 1;
     p2pi_missing_review(self->missing);
 }
 
@@ -23,9 +23,9 @@ p2pi_changes_edge_up(p2pi_machine *self, size_t i)
 }
 
 static void
-drop(p2pi_machine *self, size_t i, int tell, const char *why)
+drop(p2pi_machine *self, size_t i, int notify, const char *why)
 {
-    if (!self->mode->drop(self, i, tell, why))
+    if (!self->mode->drop(self, i, notify, why))
         return;
     p2pi_engine_drop(self->engine, i);
     p2pi_link_state_spread(self->link_state, i, 0);
@@ -36,15 +36,15 @@ static void
 suspend(p2pi_machine *self, size_t i, const char *why)
 {
     p2pi_members_explain(self->members, i, why);
-    p2pi_members_set(self->members, i, P2PI_BANNED);
+    p2pi_members_set(self->members, i, P2PI_QUARANTINED);
 }
 
 static void
-fail_edge(p2pi_machine *self, size_t i, int tell, const char *why)
+fail_edge(p2pi_machine *self, size_t i, int notify, const char *why)
 {
     const int counts = p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
 
-    drop(self, i, tell, why);
+    drop(self, i, notify, why);
     if (counts && p2pi_quarantine_edge_failed(self->quarantine, i))
         suspend(self, i, "it is quarantined: its link has failed again and again");
 }
@@ -76,7 +76,7 @@ expel(p2pi_machine *self, size_t i)
     snprintf(why, sizeof why, "it is quarantined: %s", p2p_last_error());
     p2pi_quarantine_expel(self->quarantine, i);
     drop(self, i, 1, why);
-    p2pi_members_set(self->members, i, P2PI_BANNED);
+    p2pi_members_set(self->members, i, P2PI_QUARANTINED);
 }
 
 p2pi_change

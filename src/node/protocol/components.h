@@ -1,6 +1,6 @@
 /*
- * The components of a node (node/core/node_state.h). Only the files of this folder connect them. Each of these files calls
- * only files further down in this list, and the operations of the mode (mode.h):
+ * The components of a node (node/core/node_state.h). Only the files of this folder connect them. Each of these files
+ * calls only files further down in this list, and the operations of the mode (mode.h):
  *
  *     assembly.c          makes and destroys the components
  *     arrivals.c          checks each received packet by the rules of its kind
@@ -82,7 +82,7 @@ struct p2pi_machine {
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
     p2pi_signed_digests *signed_digests;
     p2pi_health_record *health_record;
-    p2pi_gauges *gauges;         /* of the watch; NULL: there is no health record */
+    p2pi_gauges *gauges;         /* of the health record; NULL: there is none */
     p2pi_optimality *optimality; /* NULL: there is no tolerance, or no bound */
     p2pi_model_transfer *model_transfer;
     p2pi_model_sync *model_sync;               /* NULL unless every node is a root with a robust aggregator */
@@ -99,7 +99,7 @@ struct p2pi_machine {
         p2p_data *held_out; /* rows of the own file for validation; NULL: none */
         p2p_problem *validation, *own_validation;
         size_t threads;
-        uint64_t kinship;          /* identifies the run in checkpoints */
+        uint64_t run_id;           /* identifies the run in checkpoints */
         p2p_filter filter;         /* of the program or of the role; size 0: none */
         p2pi_role *role;           /* NULL: the run is no test with Byzantine nodes */
         const p2pi_attack *attack; /* NULL: this node is honest */
@@ -107,11 +107,11 @@ struct p2pi_machine {
     } given;
     struct { /* ticks.c */
         double started, due;
-        double alive_at; /* time of the last signs of life */
+        double heartbeat_at; /* time of the last heartbeats */
     } clock;
-    size_t guide; /* starting.c: neighbour whose running swarm this node joins after the pooling, or P2PI_NOBODY */
-    int behind;   /* starting.c: the swarm has begun its rounds without this node */
-    struct {      /* rounds.c */
+    size_t join_from; /* starting.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
+    int missed_start; /* starting.c: the swarm has begun its rounds without this node */
+    struct {          /* rounds.c */
         p2pi_activity activity;
         size_t hops;     /* closed in this round */
         size_t expected; /* messages of each neighbour in the last hop that began to listen */
@@ -122,14 +122,14 @@ struct p2pi_machine {
         uint32_t draw;
         int needs_root; /* the node is a worker, and has once lost its root */
     } run;
-    int apart;         /* changes.c, returning.c: an edge has changed since the models were made equal */
+    int edges_changed; /* changes.c, returning.c: an edge has changed since the models were made equal */
     uint32_t drifting; /* returning.c: consecutive rounds in which the models may have differed */
     struct {           /* recording.c */
         uint32_t round;
         p2pi_traffic traffic;
     } resumed;
-    struct {             /* ending.c */
-        double asked_at; /* time of the request to stop; NaN: none */
+    struct {                 /* ending.c */
+        double requested_at; /* time of the request to stop; NaN: none */
         int leaves;
         int serves; /* the node is the centre of a star, and stays only for its neighbours */
         p2p_end reason;
@@ -139,8 +139,8 @@ struct p2pi_machine {
 };
 
 /**
- * Returns 1 if a program drives the node with its own loop. Such a node computes no gradient itself, has slow rounds, and
- * leaves when its data end.
+ * Returns 1 if a program drives the node with its own loop. Such a node computes no gradient itself, has slow rounds,
+ * and leaves when its data end.
  */
 static inline int
 p2pi_has_own_loop(const p2pi_machine *self)

@@ -17,7 +17,7 @@ p2pi_machine_look(const p2pi_machine *self)
         .started = self->node.phase >= P2PI_RUNNING,
         .listens = self->mode->asynchronous,
         .is_byzantine = is_byzantine,
-        .watches =
+        .awaits_filter =
             self->given.role == NULL ? self->given.filter.ready != NULL : is_byzantine && self->setup.board != NULL,
         .end = self->end.reason,
         .status = self->end.status,
@@ -149,15 +149,16 @@ p2pi_ending_prepare(p2pi_machine *self)
 static int
 trusts_one_neighbour(const p2pi_machine *self)
 {
-    return p2pi_doubted(&self->node) == 0 || !isnan(self->end.asked_at);
+    return p2pi_doubted(&self->node) == 0 || !isnan(self->end.requested_at);
 }
 
 void
-p2pi_ending_fold(p2pi_machine *self, size_t i, const p2pi_queued *vector)
+p2pi_ending_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector)
 {
     if (vector->stop != P2PI_NEVER && !trusts_one_neighbour(self))
         p2pi_quorum_ignore(&self->node, i, P2PI_DATA, "the end of the run after round %u", vector->stop);
-    p2pi_termination_fold(&self->termination, vector->calm, trusts_one_neighbour(self) ? vector->stop : P2PI_NEVER);
+    p2pi_termination_merge_votes(&self->termination, vector->end_count,
+                                 trusts_one_neighbour(self) ? vector->stop : P2PI_NEVER);
 }
 
 /*
@@ -170,10 +171,11 @@ p2pi_ending_vote(p2pi_machine *self)
 {
     const p2pi_connectivity *graph = &self->node.graph;
     const int exchanged = self->run.hops > 0 || self->node.near.degree == 0;
-    const int robust = self->node.tolerated > 0, asked = !isnan(self->end.asked_at);
+    const int robust = self->node.tolerated > 0, stop_requested = !isnan(self->end.requested_at);
 
-    p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && asked,
-                           asked && (!robust || self->node.now - self->end.asked_at > 1), graph->diameter);
+    p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && stop_requested,
+                           stop_requested && (!robust || self->node.now - self->end.requested_at > 1),
+                           graph->diameter);
 }
 
 p2p_end
@@ -200,9 +202,9 @@ void
 p2pi_machine_stop(p2pi_machine *self, double now)
 {
     self->node.now = now;
-    if (!isnan(self->end.asked_at))
+    if (!isnan(self->end.requested_at))
         return;
-    self->end.asked_at = now;
+    self->end.requested_at = now;
     if (can_end_at_once(self))
         p2pi_ending_finish(self, P2P_END_STOPPED);
     self->mode->detect_end(self);

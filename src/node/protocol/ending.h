@@ -9,7 +9,7 @@ void p2pi_ending_finish(p2pi_machine *self, p2p_end reason);
 int p2pi_ending_ok(p2pi_machine *self, p2p_status status);
 
 /** Count the votes in a vector of a neighbour. */
-void p2pi_ending_fold(p2pi_machine *self, size_t i, const p2pi_queued *vector);
+void p2pi_ending_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector);
 /** Update the votes after a round. */
 void p2pi_ending_vote(p2pi_machine *self);
 /** Between two rounds: the reason why the swarm has no further round, or P2P_END_NONE. */

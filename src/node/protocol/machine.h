@@ -62,7 +62,7 @@ int p2pi_machine_ready(const p2pi_machine *self);
 void p2pi_machine_step(p2pi_machine *self, double now);
 /** Time of the next tick. */
 double p2pi_machine_due(const p2pi_machine *self);
-/** Handle retries, signs of life and timeouts. A call before the tick is due only sets the time. */
+/** Handle retries, heartbeats and timeouts. A call before the tick is due only sets the time. */
 void p2pi_machine_tick(p2pi_machine *self, double now);
 
 /**
@@ -101,7 +101,7 @@ typedef struct {
     int started;      /* the rounds have begun */
     int listens;      /* the method has no common rounds, so the driver must pass received packets after every step */
     int is_byzantine; /* the node is Byzantine */
-    int watches;      /* the node may wait for its filter. No packet announces the end of that wait */
+    int awaits_filter; /* the node may wait for its filter. No packet announces the end of that wait */
     p2p_end end;
     p2p_status status;   /* of a failure, or P2P_OK */
     const char *message; /* of this status */

@@ -18,7 +18,7 @@ after_greeting(p2pi_machine *self, size_t i)
 
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
     p2pi_starting_advance(self, 0);
-    if (was_running && p2pi_handshake_met(self->handshake, i))
+    if (was_running && p2pi_handshake_is_done(self->handshake, i))
         self->mode->restore(self, i);
 }
 
@@ -120,7 +120,7 @@ serve_model(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
-/* After an empty MODEL, the next WANT waits for a tick. */
+/* After an empty MODEL, the next MODEL_REQUEST waits for a tick. */
 static p2pi_change
 take_model(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -203,7 +203,7 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
     if (self->stalls != NULL)
         p2pi_stalls_take(self->stalls, message, &heartbeat);
     return self->node.edges[message->from].standing == P2PI_AWAITED ? p2pi_members_overdue(self->members, message)
-                                                                    : p2pi_inbox_alive(self->inbox, message);
+                                                                    : p2pi_inbox_heartbeat(self->inbox, message);
 }
 
 /* A program that waits for the state of one neighbour can restore more edges in that round, so the models stay equal. */
@@ -225,13 +225,13 @@ take_notice(p2pi_machine *self, p2pi_node_message *message)
     if (change != P2PI_ACCEPTED && change != P2PI_CLOSED)
         return change;
     p2pi_changes_apply(self, message->from, change);
-    if (message->header.kind == P2PI_LATE)
+    if (message->header.kind == P2PI_DROPPED)
         p2pi_round_skip_note(self->round_skip, message);
     if (self->node.phase == P2PI_RUNNING &&
         (message->header.kind == P2PI_OFFER || p2pi_round_skip_can_reach(self->round_skip, message->from)))
         p2pi_members_negotiate(self->members, message, &notice, has_begun_round(self));
     else if (self->node.phase < P2PI_JOINING)
-        p2pi_starting_behind(self, message->from);
+        p2pi_starting_missed(self, message->from);
     return P2PI_NO_CHANGE;
 }
 
@@ -253,7 +253,7 @@ take_skip(p2pi_machine *self, p2pi_node_message *message)
 }
 
 static p2pi_change
-take_edge(p2pi_machine *self, p2pi_node_message *message)
+take_link_state(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_change change = p2pi_link_state_take(self->link_state, message);
 
@@ -264,9 +264,9 @@ take_edge(p2pi_machine *self, p2pi_node_message *message)
 
 /* Without common rounds, an update is the first message of a neighbour that has joined. */
 static p2pi_change
-take_first_edge(p2pi_machine *self, p2pi_node_message *message)
+take_first_link_state(p2pi_machine *self, p2pi_node_message *message)
 {
-    const p2pi_change change = take_edge(self, message);
+    const p2pi_change change = take_link_state(self, message);
 
     p2pi_requests_repeat(self, message->from);
     return change;
@@ -314,27 +314,27 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers, take_numbers } },
     [P2PI_AGREED] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING, { take_numbers, take_numbers } },
     [P2PI_PROPOSE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers, take_numbers } },
-    [P2PI_WANT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { serve_model, serve_model } },
+    [P2PI_MODEL_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { serve_model, serve_model } },
     [P2PI_MODEL] = { P2PI_FROM_SESSION, P2PI_LIMITED, STARTING, { take_model, take_model } },
 
     [P2PI_DATA] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, OPENED, { take_vector, ignore } },
     [P2PI_SIGNED_DIGESTS] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_digests, ignore } },
-    [P2PI_ALIGN] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_sync, ignore } },
+    [P2PI_MODEL_SYNC] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_sync, ignore } },
     [P2PI_CHECK] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_check, ignore } },
-    [P2PI_ASK] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
-    [P2PI_ANSWER] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
+    [P2PI_PAIR_REQUEST] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
+    [P2PI_PAIR_REPLY] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
     [P2PI_SET] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
     [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
 
-    [P2PI_ALIVE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_heartbeat, p2pi_pairwise_mode_take } },
-    [P2PI_LATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_notice, ignore } },
+    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_heartbeat, p2pi_pairwise_mode_take } },
+    [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_notice, ignore } },
     [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_notice, ignore } },
     [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_state, ignore } },
     [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_skip, ignore } },
-    [P2PI_EDGE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_edge, take_first_edge } },
+    [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_link_state, take_first_link_state } },
     [P2PI_MISSING] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_missing, take_missing } },
     [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS, { p2pi_ending_bye, p2pi_ending_bye } },
 
     [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_enquiry, take_enquiry } },
-    [P2PI_ACCOUNT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { ignore, ignore } },
+    [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { ignore, ignore } },
 };

@@ -30,7 +30,7 @@ typedef struct {
     void (*tick)(p2pi_machine *self);
 
     /** Take an edge down, as p2pi_members_drop does, and discard its pending messages. */
-    int (*drop)(p2pi_machine *self, size_t i, int tell, const char *why);
+    int (*drop)(p2pi_machine *self, size_t i, int notify, const char *why);
     /** Begin to restore an edge if it is down. Its handshake must be complete. */
     void (*restore)(p2pi_machine *self, size_t i);
 

@@ -78,15 +78,15 @@ count_open(const p2pi_pairwise *self)
 static double
 waits_until(const p2pi_pairwise *self)
 {
-    double least = INFINITY, patience;
+    double minimum = INFINITY, timeout;
 
     if (self->latest == NULL || !self->latest->open)
         return -INFINITY;
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (self->of[i].delay > 0)
-            least = fmin(least, self->of[i].delay);
-    patience = least < INFINITY ? fmax(slow * least, quick) : quick;
-    return self->latest->delay > patience ? -INFINITY : self->latest->sent_at + patience;
+            minimum = fmin(minimum, self->of[i].delay);
+    timeout = minimum < INFINITY ? fmax(slow * minimum, quick) : quick;
+    return self->latest->delay > timeout ? -INFINITY : self->latest->sent_at + timeout;
 }
 
 int
@@ -132,7 +132,7 @@ static p2pi_packet *
 pack_request(p2pi_pairwise *self, const uint8_t *bytes, size_t len)
 {
     const p2pi_header h =
-        p2pi_outbox_header(self->outbox, P2PI_ASK, self->node->round, P2PI_REQUEST_PREFIX_BYTES + len);
+        p2pi_outbox_header(self->outbox, P2PI_PAIR_REQUEST, self->node->round, P2PI_REQUEST_PREFIX_BYTES + len);
     p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &h, NULL);
 
     if (packet == NULL)
@@ -167,14 +167,14 @@ p2pi_pairwise_take(p2pi_pairwise *self, const p2pi_node_message *message)
     partner *p = &self->of[message->from];
     const double took = self->node->now - p->sent_at;
 
-    p->count = h->calm;
-    if (h->kind == P2PI_ASK) {
+    p->count = h->end_count;
+    if (h->kind == P2PI_PAIR_REQUEST) {
         const int crossed = p->open && self->node->rank < h->sender;
         const int open = message->payload[0];
 
         return p2pi_takes_part(self->node, message->from) && open < OPEN_MAX && !crossed ? ldexp(0.5, -open) : 0;
     }
-    if (h->kind != P2PI_ANSWER || !p->open || h->round != p->round)
+    if (h->kind != P2PI_PAIR_REPLY || !p->open || h->round != p->round)
         return 0;
     p->open = 0;
     if (h->payload > 0)
@@ -192,7 +192,7 @@ forget_close(p2pi_pairwise *self)
 void
 p2pi_pairwise_moved(p2pi_pairwise *self, const p2pi_node_message *message, double moved)
 {
-    self->vectors += message->header.kind == P2PI_ASK;
+    self->vectors += message->header.kind == P2PI_PAIR_REQUEST;
     if (moved > noticeable)
         forget_close(self);
     else
@@ -219,7 +219,7 @@ void
 p2pi_pairwise_announce(p2pi_pairwise *self)
 {
     p2pi_outbox_vote(self->outbox, self->count, P2PI_NEVER, self->finished == P2P_END_STOPPED);
-    p2pi_outbox_flood(self->outbox, P2PI_NOBODY, P2PI_ALIVE, NULL, 0);
+    p2pi_outbox_flood(self->outbox, P2PI_NOBODY, P2PI_HEARTBEAT, NULL, 0);
 }
 
 void

@@ -12,7 +12,7 @@
  *
  * Termination detection: a node that has finished counts one more than the minimum of the counts of its neighbours.
  * A count above the diameter means that all nodes have finished. From then on, a node counts only if its vector is
- * close to those of its neighbours. The run ends after another diameter. The count is in the header field `calm`.
+ * close to those of its neighbours. The run ends after another diameter. The count is in the header field `end_count`.
  */
 #ifndef P2PI_PAIRWISE_EXCHANGE_H
 #define P2PI_PAIRWISE_EXCHANGE_H
@@ -31,7 +31,7 @@ double p2pi_pairwise_due(const p2pi_pairwise *self);
 /** Send a request to a random neighbour, if one is free. Returns the neighbour if that fails, else P2PI_NOBODY. */
 size_t p2pi_pairwise_request(p2pi_pairwise *self, const uint8_t *bytes, size_t len);
 /**
- * Process a request, a reply or a sign of life, except for its vector. A request must have its prefix.
+ * Process a request, a reply or a heartbeat, except for its vector. A request must have its prefix.
  *
  * @return the fraction of the distance by which a request moves this node, or 1 for a reply. 0: the node does not move.
  */

@@ -24,7 +24,8 @@ request_after_rounds(p2pi_machine *self)
 {
     size_t len = p2pi_engine_traits_of(self->engine)->longest;
     uint8_t *bytes = p2pi_outbox_buffer(self->outbox, 0, len);
-    const p2p_status st = bytes != NULL ? p2pi_engine_ask(self->engine, bytes, &len) : p2pi_fail_memory("node", len);
+    const p2p_status st =
+        bytes != NULL ? p2pi_engine_pair_request(self->engine, bytes, &len) : p2pi_fail_memory("node", len);
 
     if (st == P2P_OK)
         p2pi_pairwise_mode_request(self, bytes, len);
@@ -33,18 +34,18 @@ request_after_rounds(p2pi_machine *self)
 
 /* A reply of the maximum length is sent without a copy. */
 static p2p_status
-reply(p2pi_machine *self, const p2pi_node_message *request, double share)
+reply(p2pi_machine *self, const p2pi_node_message *request, double fraction)
 {
     size_t len = p2pi_engine_traits_of(self->engine)->longest;
-    const p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_ANSWER, request->header.round, len);
+    const p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_PAIR_REPLY, request->header.round, len);
     p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &h, NULL);
     p2p_status st;
 
     if (packet == NULL)
         return P2P_ENOMEM;
-    st = p2pi_engine_meet(self->engine, share, request->payload + P2PI_REQUEST_PREFIX_BYTES,
-                          request->header.payload - P2PI_REQUEST_PREFIX_BYTES, packet->bytes + P2PI_HEADER_BYTES,
-                          &len);
+    st = p2pi_engine_pair_reply(self->engine, fraction, request->payload + P2PI_REQUEST_PREFIX_BYTES,
+                                request->header.payload - P2PI_REQUEST_PREFIX_BYTES,
+                                packet->bytes + P2PI_HEADER_BYTES, &len);
     if (st == P2P_OK && len == h.payload) {
         p2pi_outbox_send(self->outbox, request->from, packet);
         return P2P_OK;
@@ -58,8 +59,8 @@ reply(p2pi_machine *self, const p2pi_node_message *request, double share)
 p2pi_change
 p2pi_pairwise_mode_decline(p2pi_machine *self, const p2pi_node_message *message)
 {
-    if (message->header.kind == P2PI_ASK)
-        p2pi_outbox_control(self->outbox, message->from, P2PI_ANSWER, message->header.round, NULL, 0);
+    if (message->header.kind == P2PI_PAIR_REQUEST)
+        p2pi_outbox_control(self->outbox, message->from, P2PI_PAIR_REPLY, message->header.round, NULL, 0);
     return P2PI_NO_CHANGE;
 }
 
@@ -67,20 +68,20 @@ p2pi_change
 p2pi_pairwise_mode_take(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_header *h = &message->header;
-    double share;
+    double fraction;
     p2p_status st;
 
-    if (h->kind == P2PI_ASK && h->payload < P2PI_REQUEST_PREFIX_BYTES)
+    if (h->kind == P2PI_PAIR_REQUEST && h->payload < P2PI_REQUEST_PREFIX_BYTES)
         return p2pi_because(P2PI_INVALID, "a pairwise request without a payload");
-    share = p2pi_pairwise_take(self->pairwise, message);
-    if (self->node.phase == P2PI_RUNNING && (h->flags & P2PI_FLAG_ASKED))
+    fraction = p2pi_pairwise_take(self->pairwise, message);
+    if (self->node.phase == P2PI_RUNNING && (h->flags & P2PI_FLAG_STOP))
         p2pi_pairwise_finish(self->pairwise, 1);
-    if (share == 0)
+    if (fraction == 0)
         return p2pi_pairwise_mode_decline(self, message);
-    st = h->kind == P2PI_ASK ? reply(self, message, share)
-                             : p2pi_engine_settle(self->engine, message->payload, h->payload);
+    st = h->kind == P2PI_PAIR_REQUEST ? reply(self, message, fraction)
+                                      : p2pi_engine_pair_finish(self->engine, message->payload, h->payload);
     if (st == P2P_OK)
-        p2pi_pairwise_moved(self->pairwise, message, p2pi_engine_moved(self->engine));
+        p2pi_pairwise_moved(self->pairwise, message, p2pi_engine_pair_distance(self->engine));
     return st == P2P_OK || st == P2P_ENOMEM ? P2PI_NO_CHANGE : P2PI_INVALID;
 }
 
@@ -88,9 +89,9 @@ p2pi_pairwise_mode_take(p2pi_machine *self, p2pi_node_message *message)
 
 /* The two ends of an edge share no state, so the neighbour needs no notice. */
 static int
-drop(p2pi_machine *self, size_t i, int tell, const char *why)
+drop(p2pi_machine *self, size_t i, int notify, const char *why)
 {
-    (void)tell;
+    (void)notify;
     p2pi_pairwise_expire(self->pairwise, i, INFINITY);
     return p2pi_members_drop(self->members, i, 0, why);
 }
@@ -98,7 +99,7 @@ drop(p2pi_machine *self, size_t i, int tell, const char *why)
 static void
 restore(p2pi_machine *self, size_t i)
 {
-    if (self->node.edges[i].standing != P2PI_ABSENT || !p2pi_handshake_met(self->handshake, i))
+    if (self->node.edges[i].standing != P2PI_ABSENT || !p2pi_handshake_is_done(self->handshake, i))
         return;
     p2pi_pairwise_reset(self->pairwise, i);
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_EXPECTED);
@@ -117,7 +118,7 @@ detect_end(p2pi_machine *self)
         p2pi_ending_finish(self, P2P_END_LEFT);
         return;
     }
-    if (!isnan(self->end.asked_at))
+    if (!isnan(self->end.requested_at))
         p2pi_pairwise_finish(self->pairwise, 1);
     if (p2pi_pairwise_count(self->pairwise))
         p2pi_ending_finish(self, p2pi_pairwise_finished(self->pairwise));
@@ -199,7 +200,7 @@ tick(p2pi_machine *self)
         else if (p2pi_takes_part(&self->node, i))
             p2pi_changes_apply(self, i, P2PI_CLOSED);
         p2pi_pairwise_expire(self->pairwise, i,
-                             p2pi_failure_detector_heard_at(self->failure_detector, i) -
+                             p2pi_failure_detector_received_at(self->failure_detector, i) -
                                  self->node.values->round_timeout);
         p2pi_handshake_greet(self->handshake, i);
     }

@@ -6,9 +6,9 @@
 
 /** Send a request to a random neighbour. */
 void p2pi_pairwise_mode_request(p2pi_machine *self, const uint8_t *bytes, size_t len);
-/** Process an ASK, an ANSWER or an ALIVE. */
+/** Process a PAIR_REQUEST, a PAIR_REPLY or a HEARTBEAT. */
 p2pi_change p2pi_pairwise_mode_take(p2pi_machine *self, p2pi_node_message *message);
-/** Send an empty reply if the message is an ASK. This works in any mode. Returns no change. */
+/** Send an empty reply if the message is a PAIR_REQUEST. This works in any mode. Returns no change. */
 p2pi_change p2pi_pairwise_mode_decline(p2pi_machine *self, const p2pi_node_message *message);
 
 #endif

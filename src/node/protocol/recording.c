@@ -67,12 +67,12 @@ state_of(const p2pi_machine *self, size_t i)
 {
     const p2pi_edge_state *edge = &self->node.edges[i];
 
-    if (self->node.sessions[i].refused || edge->standing == P2PI_BANNED)
+    if (self->node.sessions[i].refused || edge->standing == P2PI_QUARANTINED)
         return P2P_NEIGHBOUR_REFUSED;
-    if (edge->standing == P2PI_GONE)
+    if (edge->standing == P2PI_DEPARTED)
         return P2P_NEIGHBOUR_GONE;
     if (self->node.phase < P2PI_RUNNING)
-        return p2pi_handshake_met(self->handshake, i) ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_CONNECTING;
+        return p2pi_handshake_is_done(self->handshake, i) ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_CONNECTING;
     if (edge->standing == P2PI_AWAITED || edge->restore != P2PI_NEVER)
         return P2P_NEIGHBOUR_CONNECTING;
     return edge->standing == P2PI_LIVE ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_ABSENT;
@@ -128,7 +128,7 @@ static void
 list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 {
     p2pi_engine_memory(self->engine, p2pi_checkpoints_add, list);
-    p2pi_checkpoints_add(list, "calm", &self->termination.calm, sizeof self->termination.calm);
+    p2pi_checkpoints_add(list, "end count", &self->termination.end_count, sizeof self->termination.end_count);
     p2pi_checkpoints_add(list, "saved", &traffic->saved, sizeof traffic->saved);
     p2pi_checkpoints_add(list, "bytes out", &traffic->bytes_out, sizeof traffic->bytes_out);
     p2pi_checkpoints_add(list, "bytes in", &traffic->bytes_in, sizeof traffic->bytes_in);
@@ -208,7 +208,7 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
                         self->mode->asynchronous ? "the method has no common rounds" : "no round is complete");
     if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);
-    if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.kinship)) == NULL)
+    if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
         return P2P_ENOMEM;
     list_all(self, self->exports, &c);
     return p2pi_checkpoints_write(self->exports, path);

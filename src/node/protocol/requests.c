@@ -12,7 +12,7 @@ set_option(void *user, const char *option, const char *value, int apply)
 }
 
 static p2p_status
-need_overrides(p2pi_machine *self)
+need_option_changes(p2pi_machine *self)
 {
     if (self->option_changes == NULL)
         self->option_changes =
@@ -37,8 +37,8 @@ p2pi_machine_set(p2pi_machine *self, const char *option, const char *value)
         return p2p_fail(P2P_EINVAL, "option %s: the run has ended", option);
     if (self->node.phase != P2PI_RUNNING)
         return p2p_fail(P2P_ETIMEDOUT, "option %s: the rounds have not begun: call again later", option);
-    return need_overrides(self) == P2P_OK ? p2pi_option_changes_request(self->option_changes, option, value)
-                                          : P2P_ENOMEM;
+    return need_option_changes(self) == P2P_OK ? p2pi_option_changes_request(self->option_changes, option, value)
+                                               : P2P_ENOMEM;
 }
 
 p2p_status
@@ -128,7 +128,7 @@ p2pi_requests_take(p2pi_machine *self, p2pi_node_message *message)
 
     if (h->kind == P2PI_MEAN && need_means(self) == P2P_OK)
         st = p2pi_means_take(self->means, message);
-    if (h->kind == P2PI_SET && self->engine != NULL && need_overrides(self) == P2P_OK)
+    if (h->kind == P2PI_SET && self->engine != NULL && need_option_changes(self) == P2P_OK)
         st = p2pi_option_changes_read(self->option_changes, message->from, h->round, message->payload, h->payload);
     return st == P2P_EPROTO ? P2PI_INVALID : P2PI_NO_CHANGE;
 }
@@ -136,7 +136,7 @@ p2pi_requests_take(p2pi_machine *self, p2pi_node_message *message)
 p2p_status
 p2pi_requests_resume(p2pi_machine *self, const uint8_t *table, size_t len)
 {
-    if (need_overrides(self) != P2P_OK)
+    if (need_option_changes(self) != P2P_OK)
         return P2P_ENOMEM;
     return p2pi_option_changes_read(self->option_changes, P2PI_NOBODY, self->node.round, table, len);
 }

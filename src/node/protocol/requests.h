@@ -4,7 +4,7 @@
 
 #include "node/protocol/components.h"
 
-/** Before the first vector of a round: send the news. */
+/** Before the first vector of a round: send the new changes of options, and contributions to means. */
 void p2pi_requests_send(p2pi_machine *self);
 /** Send the changed options and the last means to a neighbour that may not know them. */
 void p2pi_requests_repeat(p2pi_machine *self, size_t i);

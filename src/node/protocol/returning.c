@@ -20,14 +20,15 @@ send_state(p2pi_machine *self, size_t i)
 static size_t
 leader(const p2pi_machine *self, size_t in_hop)
 {
-    uint64_t most = p2pi_outbox_totals(self->outbox).sequence - in_hop;
+    uint64_t maximum = p2pi_outbox_totals(self->outbox).sequence - in_hop;
     uint32_t rank = self->node.rank;
 
     for (size_t i = 0; i < self->node.near.degree; i++) {
         const uint64_t sent = p2pi_inbox_seniority(self->inbox, i);
 
-        if (p2pi_takes_part(&self->node, i) && (sent > most || (sent == most && self->node.near.peers[i] < rank))) {
-            most = sent;
+        if (p2pi_takes_part(&self->node, i) &&
+            (sent > maximum || (sent == maximum && self->node.near.peers[i] < rank))) {
+            maximum = sent;
             rank = self->node.near.peers[i];
         }
     }
@@ -49,8 +50,8 @@ follows(const p2pi_machine *self, size_t i)
 static int
 leads_on_ring(p2pi_machine *self)
 {
-    self->drifting = self->apart ? 1 : self->drifting + (self->drifting > 0);
-    self->apart = 0;
+    self->drifting = self->edges_changed ? 1 : self->drifting + (self->drifting > 0);
+    self->edges_changed = 0;
     if (self->drifting > p2p_swarm_size(self->node.swarm) + SETTLING)
         self->drifting = 0;
     return self->drifting > 0;
@@ -59,10 +60,10 @@ leads_on_ring(p2pi_machine *self)
 static int
 leads_roots(p2pi_machine *self)
 {
-    if (!self->apart)
+    if (!self->edges_changed)
         return 0;
-    self->apart = !p2pi_link_state_is_clique(self->link_state);
-    self->drifting = self->apart ? self->drifting + 1 : 0;
+    self->edges_changed = !p2pi_link_state_is_clique(self->link_state);
+    self->drifting = self->edges_changed ? self->drifting + 1 : 0;
     return self->drifting > SETTLING || leader(self, 0) == P2PI_NOBODY;
 }
 

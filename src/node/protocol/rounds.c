@@ -53,13 +53,13 @@ open_edge(p2pi_machine *self, size_t i, int joining)
 static void
 begin_without(p2pi_machine *self, size_t i, const char *why)
 {
-    const int banned = self->node.edges[i].standing == P2PI_BANNED;
+    const int banned = self->node.edges[i].standing == P2PI_QUARANTINED;
 
     p2pi_members_set(self->members, i, P2PI_LIVE);
     p2pi_changes_apply(self, i,
                        p2pi_because(P2PI_CLOSED, "%s", why[0] != '\0' ? why : "its handshake is incomplete"));
     if (banned)
-        p2pi_members_set(self->members, i, P2PI_BANNED);
+        p2pi_members_set(self->members, i, P2PI_QUARANTINED);
 }
 
 static void
@@ -118,7 +118,7 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
         p2pi_optimality_send(self->optimality, self->run.hops);
     if ((st = p2pi_outbox_vector(self->outbox, task, &header)) == P2P_OK)
         st = p2pi_signed_digests_sent(self->signed_digests, &header, task);
-    if (p2pi_has_own_loop(self)) /* see watch_sends in synchronous_mode.c */
+    if (p2pi_has_own_loop(self)) /* see check_sends in synchronous_mode.c */
         return st;
     for (size_t i; st == P2P_OK && (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
         p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
@@ -126,7 +126,7 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
 }
 
 static p2p_status
-hear(p2pi_machine *self, size_t i, const p2pi_queued *vector)
+pass_to_engine(p2pi_machine *self, size_t i, const p2pi_queued *vector)
 {
     const p2pi_packet *packet = vector->packet;
     const p2pi_message message = { packet->bytes + packet->len - vector->len, vector->len, vector->doublings };
@@ -155,9 +155,9 @@ p2pi_rounds_deliver(p2pi_machine *self, size_t i)
     p2pi_change change;
 
     for (const p2pi_queued *vector; (vector = p2pi_inbox_next(self->inbox, i)) != NULL;) {
-        if (hear(self, i, vector) != P2P_OK)
+        if (pass_to_engine(self, i, vector) != P2P_OK)
             return P2PI_INVALID;
-        p2pi_ending_fold(self, i, vector);
+        p2pi_ending_merge_votes(self, i, vector);
         if (p2pi_inbox_waits(self->inbox, i) && !p2pi_ending_ok(self, mix(self)))
             return P2PI_NO_CHANGE;
     }
@@ -302,7 +302,7 @@ do_task(p2pi_machine *self, const p2pi_task *task)
         listen_to_all(self, task);
     else if (task->kind == P2PI_TASK_NONE)
         close_round(self);
-    else if (task->kind == P2PI_TASK_MEET)
+    else if (task->kind == P2PI_TASK_PAIR)
         p2pi_pairwise_mode_request(self, task->message.bytes, task->message.len);
     else if (task->kind == P2PI_TASK_GRADIENT) {
         self->run.point = task->x;
@@ -326,7 +326,7 @@ compute(p2pi_machine *self)
             self->gauges->node.encode += stopwatch(self) - begun;
         if (st == P2P_OK)
             st = do_task(self, &task);
-    } while (p2pi_ending_ok(self, st) && (task.kind == P2PI_TASK_SEND || task.kind == P2PI_TASK_MEET));
+    } while (p2pi_ending_ok(self, st) && (task.kind == P2PI_TASK_SEND || task.kind == P2PI_TASK_PAIR));
 }
 
 static void

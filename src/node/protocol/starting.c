@@ -104,8 +104,8 @@ has_model(p2pi_machine *self)
     known = p2pi_model_transfer_choose(self->model_transfer);
     serve(self);
     for (size_t i = 0; !known && i < self->node.near.degree; i++)
-        if (p2pi_handshake_met(self->handshake, i))
-            p2pi_model_transfer_ask(self->model_transfer, i);
+        if (p2pi_handshake_is_done(self->handshake, i))
+            p2pi_model_transfer_request(self->model_transfer, i);
     return known;
 }
 
@@ -114,8 +114,7 @@ has_model(p2pi_machine *self)
 size_t
 p2pi_machine_longest(const p2pi_machine *self)
 {
-    const size_t model =
-        self->node.dim * p2p_dtype_size(self->node.type) + p2pi_model_transfer_kept_most(&self->node);
+    const size_t model = self->node.dim * p2p_dtype_size(self->node.type) + p2pi_model_transfer_kept_max(&self->node);
     const p2pi_engine_traits *t;
 
     if (self->engine == NULL)
@@ -138,17 +137,17 @@ fit_components(p2pi_machine *self)
     if (traits->messages > UINT16_MAX)
         return p2p_fail(P2P_ENOTSUP, "method %s: %zu messages in a hop: expected at most %d", v->method.s,
                         traits->messages, UINT16_MAX);
-    if (traits->meets && (self->signed_digests != NULL || self->checkpoints != NULL))
+    if (traits->pairwise && (self->signed_digests != NULL || self->checkpoints != NULL))
         return p2p_fail(P2P_ENOTSUP, "method %s: its nodes have no rounds in common for %s", v->method.s,
                         self->signed_digests != NULL ? "digest-every" : "checkpoints");
     if (!traits->uniform && self->signed_digests != NULL)
         return p2p_fail(P2P_ENOTSUP,
                         "digest-every: method %s on topology %s sends different vectors to its neighbours",
                         v->method.s, v->topology.s);
-    if ((traits->meets && (self->pairwise = p2pi_pairwise_new(&self->node, self->outbox)) == NULL) ||
+    if ((traits->pairwise && (self->pairwise = p2pi_pairwise_new(&self->node, self->outbox)) == NULL) ||
         (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL))
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
-    self->mode = traits->meets ? &p2pi_pairwise_mode : &p2pi_synchronous_mode;
+    self->mode = traits->pairwise ? &p2pi_pairwise_mode : &p2pi_synchronous_mode;
     return p2pi_outbox_reserve(self->outbox, traits->messages);
 }
 
@@ -441,12 +440,12 @@ join(p2pi_machine *self)
     return st == P2P_OK ? begin(self, 1) : st;
 }
 
-/* Both ways need the problem. A node that is cut off from the spanning tree gets its error without it. */
+/* Joining and agreeing need the problem. A node that is cut off from the spanning tree gets its error without it. */
 static p2p_status
 leave_opening(p2pi_machine *self)
 {
-    if (self->guide != P2PI_NOBODY)
-        return self->given.problem != NULL ? prepare_join(self, self->guide) : P2P_OK;
+    if (self->join_from != P2PI_NOBODY)
+        return self->given.problem != NULL ? prepare_join(self, self->join_from) : P2P_OK;
     if (self->given.problem == NULL && self->node.layout->parent[self->node.rank] != P2PI_CUT_OFF)
         return P2P_OK;
     return p2pi_handshake_complete(self->handshake) ? open_agreement(self) : P2P_OK;
@@ -461,7 +460,7 @@ awaits_handshakes(const p2pi_machine *self)
     if (!p2pi_has_own_loop(self) || node->layout->figures.diameter > 1 || node->now - self->clock.started > 1)
         return 0;
     for (size_t i = 0; i < node->near.degree; i++)
-        if (!p2pi_handshake_met(self->handshake, i))
+        if (!p2pi_handshake_is_done(self->handshake, i))
             return 1;
     return 0;
 }
@@ -491,18 +490,19 @@ p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
 {
     const p2pi_phase phase = self->node.phase;
 
-    if (welcome->phases == P2PI_AGREE_PHASES && (phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->behind)) &&
+    if (welcome->phases == P2PI_AGREE_PHASES &&
+        (phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->missed_start)) &&
         p2pi_start_values_welcome(self->start_values, i, welcome)) {
-        self->guide = i;
+        self->join_from = i;
         if (self->given.problem != NULL)
             p2pi_ending_ok(self, prepare_join(self, i));
     }
 }
 
 void
-p2pi_starting_behind(p2pi_machine *self, size_t i)
+p2pi_starting_missed(p2pi_machine *self, size_t i)
 {
-    self->behind = 1;
+    self->missed_start = 1;
     p2pi_handshake_greet_again(self->handshake, i);
 }
 

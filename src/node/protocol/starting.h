@@ -1,6 +1,7 @@
 /*
  * From the handshakes to the first round. When all handshakes of a node are complete, the swarm agrees on L and mu.
- * Nodes with different x_0 choose one. Each node makes its engine with these values. The swarm then agrees on the numbers of the method and on the checkpoint.
+ * Nodes with different x_0 choose one. Each node makes its engine with these values. The swarm then agrees on the
+ * numbers of the method and on the checkpoint.
  */
 #ifndef P2PI_STARTING_H
 #define P2PI_STARTING_H
@@ -13,12 +14,12 @@ void p2pi_starting_discard_engine(p2pi_machine *self);
 
 /** Go as far as the handshakes and the agreement allow. report: send the numbers of this node (again). */
 void p2pi_starting_advance(p2pi_machine *self, int report);
-/** Reply to the WANT of a neighbour: send the model if it is known, or defer it to the end of the round. */
+/** Reply to the MODEL_REQUEST of a neighbour: send the model if it is known, or defer it to the end of the round. */
 void p2pi_starting_reply(p2pi_machine *self, size_t i);
 /** Join the swarm if a welcome shows that it has begun without this node. */
 void p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome);
 /** A neighbour is in its rounds without this node: ask it for the results of the agreement. */
-void p2pi_starting_behind(p2pi_machine *self, size_t i);
+void p2pi_starting_missed(p2pi_machine *self, size_t i);
 /** A neighbour refuses this node, which may end the run. running: the neighbour is in its rounds. */
 void p2pi_starting_refused(p2pi_machine *self, size_t i, int running, const char *why);
 

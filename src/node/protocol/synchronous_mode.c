@@ -10,10 +10,10 @@
 /* ---- edges */
 
 static int
-drop(p2pi_machine *self, size_t i, int tell, const char *why)
+drop(p2pi_machine *self, size_t i, int notify, const char *why)
 {
     p2pi_inbox_forget(self->inbox, i, 0);
-    return p2pi_members_drop(self->members, i, tell, why);
+    return p2pi_members_drop(self->members, i, notify, why);
 }
 
 static void
@@ -44,7 +44,7 @@ start(p2pi_machine *self, int joining)
 {
     p2pi_rounds_provide_buffers(self);
     for (size_t i = 0; joining && i < self->node.near.degree; i++)
-        if (p2pi_handshake_met(self->handshake, i))
+        if (p2pi_handshake_is_done(self->handshake, i))
             restore(self, i);
 }
 
@@ -74,7 +74,7 @@ prepare(p2pi_machine *self)
         p2pi_ending_finish(self, P2P_END_LEFT);
         return 0;
     }
-    p2pi_outbox_vote(self->outbox, self->termination.calm, self->termination.stop, 0);
+    p2pi_outbox_vote(self->outbox, self->termination.end_count, self->termination.stop, 0);
     return !p2pi_changes_alone(self);
 }
 
@@ -117,14 +117,14 @@ count_missing(const p2pi_machine *self)
 }
 
 static void
-send_sign_of_life(p2pi_machine *self, size_t i)
+send_heartbeat(p2pi_machine *self, size_t i)
 {
     p2pi_heartbeat heartbeat = { .queue = (uint16_t)(is_missing(self, i) ? 1 + self->node.waiting : 0) };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
     if (self->stalls != NULL)
         p2pi_stalls_describe(self->stalls, &heartbeat);
-    p2pi_outbox_control(self->outbox, i, P2PI_ALIVE, self->node.round, bytes,
+    p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, self->node.round, bytes,
                         p2pi_heartbeat_write(bytes, &heartbeat));
 }
 
@@ -177,11 +177,12 @@ mean_is_overdue(const p2pi_machine *self)
 }
 
 /*
- * A blocking mean waits for all nodes in reach, and stops the rounds of all nodes. No node then gets to the hop in which
- * it would miss a neighbour, or to the round in which it would restore an edge that the other nodes assume to be up.
+ * A blocking mean waits for all nodes in reach, and stops the rounds of all nodes. No node then gets to the hop in
+ * which it would miss a neighbour, or to the round in which it would restore an edge that the other nodes assume to
+ * be up.
  */
 static void
-watch_mean(p2pi_machine *self)
+check_mean(p2pi_machine *self)
 {
     if (mean_is_overdue(self) && p2pi_link_state_correct(self->link_state))
         p2pi_changes_graph(self);
@@ -195,37 +196,38 @@ watch_mean(p2pi_machine *self)
 
 /* A program that leaves closes its sockets at once. A failed send counts only at a tick, so that its bye is read first. */
 static void
-watch_sends(p2pi_machine *self)
+check_sends(p2pi_machine *self)
 {
     for (size_t i; (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
         if (p2pi_inbox_waits(self->inbox, i))
             p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
 }
 
-/* A node that sends no vectors, because it waits for a neighbour or for a gradient, sends signs of life. */
+/* A node that sends no vectors, because it waits for a neighbour or for a gradient, sends heartbeats. */
 static void
 tick(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const int speaks = node->now - self->clock.alive_at >= node->values->round_timeout / 16;
-    const int idle = speaks && node->now - self->run.waits_since > node->values->round_timeout / 8;
-    const int reports_round = p2pi_doubted(node) > 0 ? speaks : idle; /* for stalls.h */
+    const int heartbeat_due = node->now - self->clock.heartbeat_at >= node->values->round_timeout / 16;
+    const int idle = heartbeat_due && node->now - self->run.waits_since > node->values->round_timeout / 8;
+    const int reports_round = p2pi_doubted(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
 
     if (self->stalls != NULL)
         limit_wait(self, count_missing(self));
-    if (speaks)
-        self->clock.alive_at = node->now;
+    if (heartbeat_due)
+        self->clock.heartbeat_at = node->now;
     for (size_t i = 0; i < node->near.degree; i++) {
         if (is_awaited(self, i) && p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
             p2pi_changes_apply(self, i, P2PI_LOST);
         else if (p2pi_takes_part(node, i) ? idle : reports_round && node->edges[i].restore != P2PI_NEVER)
-            send_sign_of_life(self, i);
-        else if (speaks && p2pi_handshake_met(self->handshake, i) && p2pi_round_skip_can_reach(self->round_skip, i))
+            send_heartbeat(self, i);
+        else if (heartbeat_due && p2pi_handshake_is_done(self->handshake, i) &&
+                 p2pi_round_skip_can_reach(self->round_skip, i))
             p2pi_members_invite(self->members, i);
         p2pi_handshake_greet(self->handshake, i);
     }
-    watch_sends(self);
-    watch_mean(self);
+    check_sends(self);
+    check_mean(self);
     if (p2pi_link_state_review(self->link_state))
         p2pi_changes_graph(self);
     if (p2pi_members_paused(self->members))
@@ -244,7 +246,7 @@ detect_end(p2pi_machine *self)
 static void
 follow_end(p2pi_machine *self, uint32_t round)
 {
-    p2pi_termination_hear(&self->termination, round);
+    p2pi_termination_merge_stop(&self->termination, round);
 }
 
 /* ---- progress */

@@ -27,7 +27,7 @@ p2pi_machine_start(p2pi_machine *self, double now)
 
 /* The agreement fails if more than f neighbours fail, and do not restart within connect-timeout. */
 static p2p_status
-watch_agreement(p2pi_machine *self)
+check_agreement(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
     size_t failed = 0;
@@ -35,8 +35,9 @@ watch_agreement(p2pi_machine *self)
     for (size_t i = 0; i < node->near.degree; i++) {
         if (!p2pi_quorum_includes(node, i))
             continue;
-        p2pi_outbox_control(self->outbox, i, P2PI_ALIVE, 0, NULL, 0);
-        if (node->now - p2pi_failure_detector_heard_at(self->failure_detector, i) > node->values->connect_timeout &&
+        p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, 0, NULL, 0);
+        if (node->now - p2pi_failure_detector_received_at(self->failure_detector, i) >
+                node->values->connect_timeout &&
             p2pi_failure_detector_expired(self->failure_detector, i, 0) && ++failed > p2pi_doubted(node))
             return p2pi_fail_context(P2P_ETIMEDOUT, "node %u: node %u failed before the first round", node->rank,
                                      node->near.peers[i]);
@@ -51,7 +52,7 @@ tick_before_rounds(p2pi_machine *self)
     if (self->node.phase == P2PI_OPENING)
         p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, self->clock.started));
     else if (self->node.phase == P2PI_AGREEING)
-        p2pi_ending_ok(self, watch_agreement(self));
+        p2pi_ending_ok(self, check_agreement(self));
     p2pi_starting_advance(self, 1);
 }
 

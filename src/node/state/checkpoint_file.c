@@ -167,14 +167,6 @@ is_named(const stored_part *part, const char *name)
     return part->name_len == strlen(name) && memcmp(part->name, name, part->name_len) == 0;
 }
 
-/* Earlier versions wrote a part "doublings" also for messages that have no range, and a history of movements. */
-static int
-is_dispensable(const stored_part *part)
-{
-    return (is_named(part, "doublings") && part->bytes == 4) || is_named(part, "movement.count") ||
-           is_named(part, "movement.recent") || is_named(part, "movement.block") || is_named(part, "movement.span");
-}
-
 /* Set found[i] to the data of part i in the file. */
 static p2p_status
 match_parts(const p2pi_checkpoint *self, const char *path, p2pi_reader r, uint64_t parts, const uint8_t **found)
@@ -190,7 +182,7 @@ match_parts(const p2pi_checkpoint *self, const char *path, p2pi_reader r, uint64
             i++;
         if (i < self->count)
             found[i] = part.data;
-        surplus += i == self->count && !is_dispensable(&part);
+        surplus += i == self->count;
         while (first < self->count && found[first] != NULL)
             first++;
     }

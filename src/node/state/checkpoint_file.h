@@ -23,7 +23,7 @@ typedef struct {
     size_t bytes;
 } p2pi_checkpoint_part;
 
-/** Whose state it is, and of which parts; borrowed. */
+/** The run, the node and the parts of a checkpoint. The parts are borrowed. */
 typedef struct {
     uint64_t fingerprint;
     uint32_t node;
@@ -34,7 +34,7 @@ typedef struct {
 /** Bytes of the file. */
 size_t p2pi_checkpoint_size(const p2pi_checkpoint *self);
 
-/** Write the parts as they are after `round` rounds. P2P_EIO: what was there before is still there. */
+/** Write the parts as they are after `round` rounds. P2P_EIO: the old files are unchanged. */
 p2p_status p2pi_checkpoint_save(const p2pi_checkpoint *self, const char *path, uint32_t round);
 
 /**
@@ -47,7 +47,7 @@ p2p_status p2pi_checkpoint_save(const p2pi_checkpoint *self, const char *path, u
 p2p_status p2pi_checkpoint_decode(const p2pi_checkpoint *self, const char *path, const uint8_t *bytes, size_t len,
                                   uint32_t *round);
 
-/** The same from a file; P2P_EIO, P2P_ENOMEM too. */
+/** As p2pi_checkpoint_decode, from a file. Further errors: P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_checkpoint_load(const p2pi_checkpoint *self, const char *path, uint32_t *round);
 
 /** The round of a file that is whole and of this swarm and node, whatever its parts. Errors as load. */

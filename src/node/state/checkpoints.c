@@ -66,21 +66,21 @@ find_files(p2pi_checkpoints *self, const p2p_node_config *config)
 }
 
 p2pi_checkpoints *
-p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t kinship)
+p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t run_id)
 {
-    return P2PI_COMPONENT(p2pi_checkpoints, node, .file = { .fingerprint = kinship, .node = node->rank });
+    return P2PI_COMPONENT(p2pi_checkpoints, node, .file = { .fingerprint = run_id, .node = node->rank });
 }
 
 p2p_status
 p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const p2p_node_config *config,
-                      uint64_t kinship)
+                      uint64_t run_id)
 {
     p2pi_checkpoints *self;
     p2p_status st;
 
     if (config->checkpoint == NULL)
         return config->resume ? p2p_fail(P2P_EINVAL, "to resume, a folder with checkpoints is needed") : P2P_OK;
-    if ((*out = self = p2pi_checkpoints_new(node, kinship)) == NULL)
+    if ((*out = self = p2pi_checkpoints_new(node, run_id)) == NULL)
         return P2P_ENOMEM;
     self->every = config->checkpoint_every;
     if ((st = name_files(self, config->checkpoint, WHOLE)) != P2P_OK ||
@@ -172,7 +172,7 @@ p2pi_checkpoints_write(p2pi_checkpoints *self, const char *path)
 
     for (size_t i = 0; i < node->near.degree; i++)
         self->of[i] = node->edges[i].standing != P2PI_LIVE;
-    if ((st = p2pi_checkpoints_add(self, "apart", self->of, node->near.degree)) == P2P_OK)
+    if ((st = p2pi_checkpoints_add(self, "failed edges", self->of, node->near.degree)) == P2P_OK)
         st = p2pi_checkpoint_save(&self->file, path, node->round);
     clear_list(self);
     return st;
@@ -269,7 +269,8 @@ p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round)
     size_t which;
     p2p_status st = find_round(self, round, &which);
 
-    if (st == P2P_OK && (st = p2pi_checkpoints_add(self, "apart", self->of, self->node->near.degree)) == P2P_OK)
+    if (st == P2P_OK &&
+        (st = p2pi_checkpoints_add(self, "failed edges", self->of, self->node->near.degree)) == P2P_OK)
         st = p2pi_checkpoint_load(&self->file, self->path[which], &self->last);
     clear_list(self);
     if (st != P2P_OK)

@@ -14,15 +14,15 @@
 typedef struct p2pi_checkpoints p2pi_checkpoints;
 
 /**
- * kinship identifies the run, regardless of its end.
+ * run_id identifies the run, regardless of its end.
  *
  * @return P2P_OK; P2P_EREFUSED: the files belong to another run; P2P_EIO: there is no file to resume from.
  */
 p2p_status p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const p2p_node_config *config,
-                                 uint64_t kinship);
+                                 uint64_t run_id);
 
 /** Make a component without a folder, for p2pi_checkpoints_write. NULL: no memory. */
-p2pi_checkpoints *p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t kinship);
+p2pi_checkpoints *p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t run_id);
 
 /** Add an array to the save or load that must follow, which also reports a lack of memory. self: a p2pi_checkpoints. */
 p2p_status p2pi_checkpoints_add(void *self, const char *name, void *data, size_t bytes);

@@ -158,7 +158,7 @@ p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const char
 int
 p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header)
 {
-    const int stops = (header->flags & P2PI_FLAG_ASKED) && header->sender == self->node->rank;
+    const int stops = (header->flags & P2PI_FLAG_STOP) && header->sender == self->node->rank;
     char *text;
 
     if (self->on_ask == NULL || (!stops && self->node->now < self->replied_at + between)) {
@@ -167,7 +167,7 @@ p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header)
     }
     self->replied_at = self->node->now;
     if ((text = self->on_ask(self->node->user)) != NULL)
-        p2pi_outbox_reply(self->outbox, P2PI_ACCOUNT, text, strlen(text));
+        p2pi_outbox_reply(self->outbox, P2PI_HEALTH, text, strlen(text));
     free(text);
     return stops;
 }

@@ -40,7 +40,7 @@ void p2pi_health_record_report(p2pi_health_record *self, p2p_report *report);
 void p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const char *why);
 /**
  * Reply to the enquiry that is being received (p2p_swarm_ask). If enquiries are too frequent, end its connection.
- * Returns 1 if the node must stop: the enquiry has P2PI_FLAG_ASKED, and comes from the key of this node.
+ * Returns 1 if the node must stop: the enquiry has P2PI_FLAG_STOP, and comes from the key of this node.
  */
 int p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header);
 

@@ -170,11 +170,11 @@ START_TEST(meetings_keep_the_sum)
     ck_ok(lockstep_rounds(&t.swarm, 0, 5));
     before = sum_of_iterates(3);
     for (size_t j = 1; j < 8; j++) { /* node 0 is the first neighbour of each */
-        ck_ok(p2pi_engine_ask(t.swarm.engines[0], vector, &len[0]));
-        ck_ok(p2pi_engine_meet(t.swarm.engines[j], ldexp(0.5, -(int)j), vector, len[0], answers[j], &len[j]));
+        ck_ok(p2pi_engine_pair_request(t.swarm.engines[0], vector, &len[0]));
+        ck_ok(p2pi_engine_pair_reply(t.swarm.engines[j], ldexp(0.5, -(int)j), vector, len[0], answers[j], &len[j]));
     }
     for (size_t j = 7; j > 0; j--)
-        ck_ok(p2pi_engine_settle(t.swarm.engines[0], answers[j], len[j]));
+        ck_ok(p2pi_engine_pair_finish(t.swarm.engines[0], answers[j], len[j]));
     ck_assert(fabs(sum_of_iterates(3) - before) < 1e-13);
     ck_ok(lockstep_begin(&t.swarm, 0, 5));
     ck_assert_uint_eq(t.swarm.sent[0].count, 1);
@@ -192,10 +192,11 @@ START_TEST(a_vector_that_does_not_decode_moves_nobody)
     ck_ok(trial_start(&t, "pairwise", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 3));
     before = sum_of_iterates(0);
-    ck_assert_int_eq(p2pi_engine_meet(t.swarm.engines[0], 0.5, vector, 7, answer, &len), P2P_EPROTO);
+    ck_assert_int_eq(p2pi_engine_pair_reply(t.swarm.engines[0], 0.5, vector, 7, answer, &len), P2P_EPROTO);
     memcpy(vector + 1, &nan, sizeof nan);
-    ck_assert_int_eq(p2pi_engine_meet(t.swarm.engines[0], 0.5, vector, sizeof vector, answer, &len), P2P_EPROTO);
-    ck_assert_int_eq(p2pi_engine_settle(t.swarm.engines[0], vector, sizeof vector), P2P_EPROTO);
+    ck_assert_int_eq(p2pi_engine_pair_reply(t.swarm.engines[0], 0.5, vector, sizeof vector, answer, &len),
+                     P2P_EPROTO);
+    ck_assert_int_eq(p2pi_engine_pair_finish(t.swarm.engines[0], vector, sizeof vector), P2P_EPROTO);
     ck_assert(sum_of_iterates(0) == before);
     trial_close(&t);
 }

@@ -291,7 +291,7 @@ END_TEST
 
 enum { CROWD = 5, LAST = 600 };
 
-typedef enum { DIVERGED, ENDED, SKIP, OFFER, STOP, CONSTANTS, LIES } control_tactic;
+typedef enum { DIVERGED, ENDED, SKIP, OFFER, STOP, CONSTANTS, TACTICS } control_tactic;
 
 static size_t attacker;
 static double attacker_smoothness;
@@ -330,18 +330,18 @@ send_forged(p2pi_machine *m, control_tactic tactic)
         else if (tactic == OFFER) {
             const p2pi_notice notice = { .session = m->node.sessions[i].number,
                                          .attempt = m->node.edges[i].attempt + 1 };
-            const p2pi_kind kind = m->node.rank < m->node.near.peers[i] ? P2PI_OFFER : P2PI_LATE;
+            const p2pi_kind kind = m->node.rank < m->node.near.peers[i] ? P2PI_OFFER : P2PI_DROPPED;
 
             p2pi_outbox_control(m->outbox, i, kind, LAST - 5, bytes, p2pi_notice_write(bytes, &notice));
         }
     }
     if (tactic == STOP)
-        p2pi_termination_hear(&m->termination, m->node.round + 6);
+        p2pi_termination_merge_stop(&m->termination, m->node.round + 6);
 }
 
-START_TEST(one_control_message_ends_nobody_else)
+START_TEST(one_control_message_ends_no_other_node)
 {
-    const control_tactic tactic = (control_tactic)(_i % LIES);
+    const control_tactic tactic = (control_tactic)(_i % TACTICS);
     unsigned char is_byzantine[CROWD] = { 0 };
     p2p_swarm *s = swarm_of(CROWD, KEYS("topology=complete", "method=robust-gossip", "compressor=identity",
                                         "aggregator=trimmed-mean:f=1", "rounds=600", "connect-timeout=5"));
@@ -349,7 +349,7 @@ START_TEST(one_control_message_ends_nobody_else)
     p2p_node_config config = config_of(s, &out);
     p2pi_sim_run *run;
 
-    attacker = _i < LIES ? CROWD - 1 : 0;
+    attacker = _i < TACTICS ? CROWD - 1 : 0;
     attacker_smoothness = tactic == CONSTANTS ? 1e12 : 4;
     is_byzantine[attacker] = 1;
     ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_with_constants, NULL));
@@ -436,7 +436,7 @@ START_TEST(a_request_to_one_ends_that_one)
 }
 END_TEST
 
-/* One half has twice as many rounds behind it when they meet. */
+/* One half has done twice as many rounds when the partition ends. */
 START_TEST(halves_find_each_other_again)
 {
     static const unsigned char sides[8] = { 0, 0, 0, 0, 1, 1, 1, 1 };
@@ -525,7 +525,7 @@ byzantine_suite(void)
     tcase_add_test(tc, old_messages_do_not_hold_up_a_round);
     tcase_add_test(tc, a_silent_node_becomes_absent);
     tcase_add_test(tc, attackers_in_methods_without_rules_do_not_end_them);
-    tcase_add_loop_test(tc, one_control_message_ends_nobody_else, 0, 2 * LIES);
+    tcase_add_loop_test(tc, one_control_message_ends_no_other_node, 0, 2 * TACTICS);
     tcase_add_test(tc, a_request_to_all_ends_all_after_one_round);
     tcase_add_test(tc, a_request_to_one_ends_that_one);
     tcase_add_test(tc, halves_find_each_other_again);

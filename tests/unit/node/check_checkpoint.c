@@ -84,7 +84,7 @@ overwrite(size_t len)
     fclose(f);
 }
 
-START_TEST(the_newest_comes_back)
+START_TEST(the_newest_is_loaded)
 {
     uint32_t round = 0;
 
@@ -141,7 +141,7 @@ START_TEST(the_previous_one_stays)
 }
 END_TEST
 
-START_TEST(those_of_others_are_refused)
+START_TEST(files_of_other_runs_are_refused)
 {
     p2pi_checkpoint other = ours;
     p2pi_checkpoint_part renamed[] = { parts[0], parts[1], parts[2] };
@@ -169,7 +169,7 @@ START_TEST(those_of_others_are_refused)
 }
 END_TEST
 
-START_TEST(a_full_disk_leaves_what_was_there)
+START_TEST(a_full_disk_keeps_the_old_files)
 {
     struct rlimit was, little;
     uint32_t round;
@@ -195,11 +195,11 @@ checkpoint_suite(void)
     TCase *tc = tcase_create("files");
 
     tcase_add_checked_fixture(tc, set_up, clear);
-    tcase_add_test(tc, the_newest_comes_back);
+    tcase_add_test(tc, the_newest_is_loaded);
     tcase_add_test(tc, spoilt_files_are_refused);
     tcase_add_test(tc, the_previous_one_stays);
-    tcase_add_test(tc, those_of_others_are_refused);
-    tcase_add_test(tc, a_full_disk_leaves_what_was_there);
+    tcase_add_test(tc, files_of_other_runs_are_refused);
+    tcase_add_test(tc, a_full_disk_keeps_the_old_files);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -6,7 +6,7 @@
 #include <math.h>
 #include <p2popt/random.h>
 
-static outcome calm, out;
+static outcome undisturbed, out;
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
@@ -71,12 +71,12 @@ START_TEST(the_optimum_is_that_of_all)
 
     ck_ok(simulate(s, &rough, &out));
     if (worst(&out) > 1e-9)
-        ck_ok(simulate(s, &quiet, &calm));
+        ck_ok(simulate(s, &quiet, &undisturbed));
     expect_all(&out);
     ck_log(&out, "joining a swarm that is in its rounds");
     ck_log(&out, "all 8 nodes are in reach again");
-    ck_said(&out, worst(&out) <= fmax(1e-9, 2 * worst(&calm)), "%s: %g from the optimum, without faults %g",
-            methods[_i].method, worst(&out), worst(&calm));
+    ck_said(&out, worst(&out) <= fmax(1e-9, 2 * worst(&undisturbed)), "%s: %g from the optimum, without faults %g",
+            methods[_i].method, worst(&out), worst(&undisturbed));
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -87,7 +87,7 @@ END_TEST
     }
 
 /* Schedules in which the swarm once did not find together again: states and greetings lost, all chasing all. */
-START_TEST(nobody_is_left_behind)
+START_TEST(every_node_rejoins)
 {
     static const struct {
         const char *topology, *seed;
@@ -200,18 +200,18 @@ START_TEST(newton_methods_are_exact_after_rejoins)
         p2p_random_normal(&random, 8 * SWARM_DIM, rows);
         ck_ok(p2p_data_from_dense(&shards[i], 8, SWARM_DIM, rows, labels));
     }
-    run_logistic("method=newton-3pc", "rounds=50", quiet, &calm);
+    run_logistic("method=newton-3pc", "rounds=50", quiet, &undisturbed);
     run_logistic(newton[_i], "rounds=2500", rough, &out);
     ck_log(&out, "joining a swarm that is in its rounds");
     for (size_t i = 0; i < 5; i++) {
         for (size_t k = 0; k < SWARM_DIM; k++)
-            ck_said(&out, fabs(out.x[i][k] - calm.x[0][k]) < 1e-9, "node %zu is not at the optimum", i);
+            ck_said(&out, fabs(out.x[i][k] - undisturbed.x[0][k]) < 1e-9, "node %zu is not at the optimum", i);
         p2p_data_destroy(&shards[i]);
     }
 }
 END_TEST
 
-/* An ask, or its answer, is under way while the connection is cut for less than a timeout. */
+/* A request or its reply is in transit while the connection is cut for less than a timeout. */
 START_TEST(a_lost_ask_is_not_waited_for)
 {
     static const p2p_sim_links rough = { .latency = 0.001, .churn = 1, .churn_every = 0.3, .churn_for = 0.2 };
@@ -283,7 +283,7 @@ churn_suite(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_loop_test(tc, the_optimum_is_that_of_all, 0, sizeof methods / sizeof *methods);
-    tcase_add_loop_test(tc, nobody_is_left_behind, 0, 5);
+    tcase_add_loop_test(tc, every_node_rejoins, 0, 5);
     tcase_add_loop_test(tc, a_worker_comes_back_to_the_same_model, 0, OVER_A_HUB);
     tcase_add_loop_test(tc, nodes_that_repeat_the_hub_agree_again, 0, OVER_A_HUB);
     tcase_add_test(tc, a_lost_ask_is_not_waited_for);

@@ -88,7 +88,7 @@ step(void)
     if (meddle == NULL || p2pi_header_read(&h, l.packet->bytes, l.packet->len) != P2P_OK || h.kind != P2PI_COLUMNS ||
         meddle(&l))
         office_deliver(&office, &l);
-    office_tear(&l);
+    office_discard(&l);
 }
 
 static void

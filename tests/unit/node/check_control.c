@@ -341,25 +341,25 @@ static p2pi_kind stalled;
 static int stalls;
 
 static int
-only_signs_of_life(size_t neighbour, p2pi_header *h, uint8_t *payload)
+only_heartbeats(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
     (void)neighbour, (void)payload;
     if ((stalls |= h->kind == stalled)) {
-        h->payload = h->kind == P2PI_ALIVE ? h->payload : 0;
-        h->kind = P2PI_ALIVE;
+        h->payload = h->kind == P2PI_HEARTBEAT ? h->payload : 0;
+        h->kind = P2PI_HEARTBEAT;
         h->sequence = 0;
     }
     return 1;
 }
 
-START_TEST(signs_of_life_do_not_hold_up_the_swarm)
+START_TEST(heartbeats_do_not_hold_up_the_swarm)
 {
     static const p2pi_kind kinds[] = { P2PI_WELCOME, P2PI_PROPOSE, P2PI_MODEL, P2PI_DATA };
     const setting *s = &settings[_i / COUNT(kinds)];
 
     stalled = kinds[_i % COUNT(kinds)];
     stalls = 0;
-    start_tampering(s, only_signs_of_life);
+    start_tampering(s, only_heartbeats);
     while (step_until(1, 5))
         continue;
     ck_said(&out, now() < 20, "%s: five rounds took %g s", title, now());
@@ -372,7 +372,7 @@ END_TEST
 static int
 hold_up_one(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
-    return neighbour != 3 || h->round < 10 || only_signs_of_life(neighbour, h, payload);
+    return neighbour != 3 || h->round < 10 || only_heartbeats(neighbour, h, payload);
 }
 
 /* Node 4 waits for the attacker, and all other nodes wait for node 4. */
@@ -396,7 +396,7 @@ static struct {
     uint32_t round[SWARM_MOST];
 } stall;
 
-/* Only signs of life overtake a delayed vector. They hide that it was sent. */
+/* Only heartbeats overtake a delayed vector. They hide that it was sent. */
 static int
 delay_vectors(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
@@ -406,7 +406,7 @@ delay_vectors(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, doubl
 
     (void)user;
     if (from != stall.s->attacker || p2pi_header_read(&h, packet->bytes, packet->len) != P2P_OK ||
-        h.kind == P2PI_ALIVE)
+        h.kind == P2PI_HEARTBEAT)
         return 1;
     stall.arrival[to] = fmax(stall.arrival[to] + 1e-6, now());
     if (h.kind == P2PI_DATA && h.round >= 10 && h.round != stall.round[to] &&
@@ -424,7 +424,7 @@ feign_waiting(size_t neighbour, p2pi_header *h, uint8_t *payload)
     p2pi_heartbeat heartbeat;
 
     (void)neighbour;
-    if (h->kind == P2PI_ALIVE) {
+    if (h->kind == P2PI_HEARTBEAT) {
         ck_ok(p2pi_heartbeat_read(payload, h->payload, &heartbeat));
         heartbeat.waits = stall.excuses;
         heartbeat.work_ms = UINT32_MAX;
@@ -509,7 +509,7 @@ START_TEST(honest_nodes_do_not_forward_a_flood)
     for (uint32_t k = 0; k < 3600; k++) {
         const p2pi_edge edge = { k % 4, 4, 1 + k, 1, 0 };
 
-        p2pi_outbox_control(machine(4)->outbox, k % 4, P2PI_EDGE, 10, bytes, p2pi_edge_write(bytes, &edge));
+        p2pi_outbox_control(machine(4)->outbox, k % 4, P2PI_LINK_STATE, 10, bytes, p2pi_edge_write(bytes, &edge));
     }
     finish(&settings[0]);
     expect_unharmed(&settings[0], ROUNDS, 1e-6);
@@ -611,7 +611,7 @@ scale_numbers(size_t neighbour, p2pi_header *h, uint8_t *payload)
 
     if (h->kind == P2PI_PROPOSE && p2pi_proposal_read(payload, h->payload, &p) == P2P_OK) {
         for (size_t k = 0; k < p.own.count; k++)
-            p.claims[k].value = p.most.values[k] = p.own.values[k] *= factor;
+            p.claims[k].value = p.result.values[k] = p.own.values[k] *= factor;
         p2pi_proposal_write(payload, &p);
     }
     return 1;
@@ -690,7 +690,7 @@ change_any_field(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
     const uint32_t values[] = { 0, 1, h->round + draw(12), ROUNDS - 4, UINT32_MAX - draw(2), draw(UINT32_MAX) };
     const uint32_t value = values[draw(COUNT(values))], choice = draw(h->kind == P2PI_DATA ? 200 : 40);
-    uint32_t *const fields[] = { &h->round, &h->stop, &h->calm, &h->session };
+    uint32_t *const fields[] = { &h->round, &h->stop, &h->end_count, &h->session };
 
     (void)neighbour;
     if (choice < COUNT(fields))
@@ -698,7 +698,7 @@ change_any_field(size_t neighbour, p2pi_header *h, uint8_t *payload)
     else if (choice == 4)
         h->sequence = value;
     else if (choice == 5)
-        h->slot = (uint16_t)value;
+        h->number = (uint16_t)value;
     else if (choice == 6)
         h->kind = (p2pi_kind)(1 + draw(P2PI_KIND_END - 1));
     else if (choice == 7)
@@ -756,7 +756,7 @@ START_TEST(a_root_that_rejoins_gets_the_common_model)
     start(&s, "trimmed-mean:f=1", NULL);
     while (step_until(4, 10))
         continue;
-    send_notice(machine(4), 0, P2PI_LATE, 10);
+    send_notice(machine(4), 0, P2PI_DROPPED, 10);
     finish(&s);
     ck_log(&out, "node 4 is back");
     ck_assert_double_eq(spread_of(&out, 5), 0);
@@ -775,7 +775,7 @@ control_suite(void)
     tcase_add_loop_test(tc, two_members_need_a_third, 1, 3);
     tcase_add_loop_test(tc, a_rule_without_f_withstands_a_third_of_the_neighbours, 0, 3);
     tcase_add_test(tc, attacks_are_combined_once);
-    tcase_add_loop_test(tc, signs_of_life_do_not_hold_up_the_swarm, 0, 4 * 4);
+    tcase_add_loop_test(tc, heartbeats_do_not_hold_up_the_swarm, 0, 4 * 4);
     tcase_add_test(tc, a_node_that_is_held_up_keeps_its_other_edges);
     tcase_add_test(tc, one_welcome_or_refusal_decides_nothing);
     tcase_add_test(tc, one_offer_skips_no_rounds);

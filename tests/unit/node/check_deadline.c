@@ -14,8 +14,8 @@ begin(void)
 static void
 live_through(double silence)
 {
-    p2pi_deadline_heard(&d, silence / 2);
-    p2pi_deadline_heard(&d, silence);
+    p2pi_deadline_received(&d, silence / 2);
+    p2pi_deadline_received(&d, silence);
     p2pi_deadline_round(&d);
 }
 

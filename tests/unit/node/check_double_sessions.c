@@ -1,4 +1,4 @@
-/* Node 2 runs twice. Both sessions receive all messages. Node 0 hears the first session, and node 1 the second. */
+/* Node 2 runs twice. Both sessions receive all messages. Node 0 receives from the first session, and node 1 the second. */
 #include "node/byzantine/double_sessions.h"
 #include "post_office.h"
 #include "swarms.h"
@@ -60,7 +60,7 @@ deliver_copy(post_office *to, const message *l)
     office_deliver(to, &copy);
 }
 
-/* denies: 0 if node 2 receives the seals of its own key with a wrong signature, so that it denies nothing. */
+/* denies: 0 if node 2 receives the signed digests of its own key with a wrong signature, so that it denies nothing. */
 static void
 run_until(uint32_t round, int denies)
 {
@@ -76,7 +76,7 @@ run_until(uint32_t round, int denies)
             deliver_copy(&first, &l);
         if (l.to == 2)
             deliver_copy(&second, &l);
-        office_tear(&l);
+        office_discard(&l);
     }
 }
 
@@ -108,19 +108,19 @@ END_TEST
 /* Session 10 must deny session 20. Its key invents the sessions 30 and 31, and lets them deny in turns. */
 START_TEST(only_the_session_of_the_neighbour_can_answer_a_demand)
 {
-    p2pi_double_sessions rivals = { 0 };
+    p2pi_double_sessions other_sessions = { 0 };
     p2pi_signed_digest forwarded[P2PI_DOUBLE_SESSIONS_MAX];
 
-    p2pi_double_sessions_add(&rivals, &(p2pi_signed_digest){ .rank = 2, .session = 20 }, 0);
-    for (uint32_t round = 0; p2pi_double_sessions_demand(&rivals, 10); round++) {
+    p2pi_double_sessions_add(&other_sessions, &(p2pi_signed_digest){ .rank = 2, .session = 20 }, 0);
+    for (uint32_t round = 0; p2pi_double_sessions_demand(&other_sessions, 10); round++) {
         const p2pi_signed_digest denials[] = { p2pi_signed_digest_denial(2, 30 + round % 2, 20),
                                                p2pi_signed_digest_denial(2, 10, 30 + round % 2) };
 
         ck_assert_uint_lt(round, 20);
-        p2pi_double_sessions_collect(&rivals, forwarded, P2PI_DOUBLE_SESSIONS_MAX, 1);
+        p2pi_double_sessions_collect(&other_sessions, forwarded, P2PI_DOUBLE_SESSIONS_MAX, 1);
         for (size_t i = 0; i < 2; i++)
-            if (p2pi_double_sessions_want(&rivals, &denials[i], _i, 0))
-                ck_assert_ptr_null(p2pi_double_sessions_add(&rivals, &denials[i], 0));
+            if (p2pi_double_sessions_want(&other_sessions, &denials[i], _i, 0))
+                ck_assert_ptr_null(p2pi_double_sessions_add(&other_sessions, &denials[i], 0));
     }
 }
 END_TEST

@@ -1,4 +1,4 @@
-/* News of edges: versions decide, and who is out of reach is said in words. */
+/* Link-state updates: the higher version wins, and the log names the unreachable nodes. */
 #include "node/membership/link_state.h"
 #include "swarms.h"
 
@@ -9,7 +9,7 @@ enum { NODES = 8 };
 static p2p_swarm *swarm;
 static p2pi_arena *arena;
 static p2pi_node_state nodes[NODES];
-static p2pi_link_state *news[NODES];
+static p2pi_link_state *states[NODES];
 static char lost_by[NODES][64];
 
 static void
@@ -38,7 +38,7 @@ setup(void)
                                       .arena = arena,
                                       .on_log = on_log,
                                       .edges = absent };
-        news[i] = p2pi_link_state_new(&nodes[i], p2pi_outbox_new(&nodes[i], 0), &nodes[i].graph);
+        states[i] = p2pi_link_state_new(&nodes[i], p2pi_outbox_new(&nodes[i], 0), &nodes[i].graph);
         lost_by[i][0] = '\0';
     }
 }
@@ -47,7 +47,7 @@ static void
 teardown(void)
 {
     for (size_t i = 0; i < NODES; i++)
-        p2pi_link_state_free(news[i]);
+        p2pi_link_state_free(states[i]);
     p2pi_arena_destroy(&arena);
     p2p_swarm_destroy(&swarm);
 }
@@ -62,8 +62,8 @@ take(uint32_t low, uint32_t high, uint32_t version, int up)
                                         .payload = bytes };
 
     for (size_t i = 1; i < NODES; i++)
-        p2pi_link_state_take(news[i], &message);
-    return p2pi_link_state_take(news[0], &message);
+        p2pi_link_state_take(states[i], &message);
+    return p2pi_link_state_take(states[0], &message);
 }
 
 static void
@@ -77,12 +77,12 @@ expect_reach(uint32_t from, size_t count, const char *lost)
 static void
 expect_version(uint32_t version)
 {
-    p2pi_link_state_spread(news[0], 0, 0);
+    p2pi_link_state_spread(states[0], 0, 0);
     ck_assert_int_eq(take(0, 1, version, 0), P2PI_NO_CHANGE);
     ck_assert_int_eq(take(0, 1, version + 1, 0), P2PI_ACCEPTED);
 }
 
-START_TEST(reach_follows_the_news)
+START_TEST(reach_follows_the_updates)
 {
     expect_reach(0, 8, "");
     ck_assert_int_eq(take(2, 3, 1, 0), P2PI_ACCEPTED);
@@ -102,7 +102,7 @@ START_TEST(reach_follows_the_news)
 }
 END_TEST
 
-START_TEST(old_news_are_not_fresh)
+START_TEST(old_updates_are_ignored)
 {
     expect_version(1);
     ck_assert_int_eq(take(0, 1, 4, 0), P2PI_ACCEPTED);
@@ -125,12 +125,12 @@ END_TEST
 Suite *
 link_state_suite(void)
 {
-    Suite *suite = suite_create("edge news");
-    TCase *tc = tcase_create("news");
+    Suite *suite = suite_create("link state");
+    TCase *tc = tcase_create("updates");
 
     tcase_add_checked_fixture(tc, setup, teardown);
-    tcase_add_test(tc, reach_follows_the_news);
-    tcase_add_test(tc, old_news_are_not_fresh);
+    tcase_add_test(tc, reach_follows_the_updates);
+    tcase_add_test(tc, old_updates_are_ignored);
     tcase_add_test(tc, edges_that_are_not_there_are_refused);
     suite_add_tcase(suite, tc);
     return suite;

@@ -73,7 +73,7 @@ START_TEST(a_check_survives_a_failure)
 }
 END_TEST
 
-START_TEST(a_robust_swarm_says_that_it_cannot_check)
+START_TEST(a_robust_swarm_logs_that_it_cannot_check)
 {
     p2p_swarm *s = swarm_of(5, KEYS("topology=complete", "method=dgd", "compressor=identity",
                                     "aggregator=trimmed-mean:f=1", "rounds=50", "tolerance=1e9"));
@@ -131,7 +131,7 @@ optimality_suite(void)
     tcase_add_loop_test(tc, all_nodes_return_the_checked_mean, 0, 6);
     tcase_add_test(tc, a_fixed_point_is_no_evidence);
     tcase_add_loop_test(tc, a_check_survives_a_failure, 2, 18);
-    tcase_add_test(tc, a_robust_swarm_says_that_it_cannot_check);
+    tcase_add_test(tc, a_robust_swarm_logs_that_it_cannot_check);
     tcase_add_loop_test(tc, invalid_messages_are_refused, 0, 12);
     tcase_add_test(tc, few_checks_find_the_end);
     suite_add_tcase(suite, tc);

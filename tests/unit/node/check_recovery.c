@@ -190,7 +190,7 @@ lose_link_state(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, dou
     p2pi_header h;
 
     (void)user, (void)from, (void)to, (void)delay;
-    return p2pi_header_read(&h, packet->bytes, packet->len) != P2P_OK || h.kind != P2PI_EDGE;
+    return p2pi_header_read(&h, packet->bytes, packet->len) != P2P_OK || h.kind != P2PI_LINK_STATE;
 }
 
 START_TEST(lost_link_state_is_repeated)

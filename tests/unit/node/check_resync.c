@@ -1,8 +1,8 @@
 /*
- * How edges come back, explored: three nodes in a ring, and every way in which one or two messages can be lost,
+ * Explores the restoration of edges: three nodes in a ring, and every way in which one or two messages can be lost,
  * doubled, overtaken or cost their receiver its life, in the rounds of a healthy swarm and in the repair of the first fault.
  *
- * Always: where both ends of an edge say that it is in order, both hold the same estimates. And in the end: all edges
+ * Always: if an edge is live at both ends, both hold the same estimates. And in the end: all edges
  * are in order again, and the rounds go on.
  *
  * RESYNC_DEPTH=N lets the second fault follow within N messages, rather than within a few (make check-resync).
@@ -17,8 +17,8 @@
 
 typedef enum {
     LOST,
-    TWICE,     /* it comes again behind everything that is under way */
-    OVERTAKEN, /* by the next one on the same way */
+    TWICE,     /* it is repeated after all messages in transit */
+    OVERTAKEN, /* by the next one on the same connection */
     DEADLY,    /* its receiver dies of it, and is started again */
     MISSED,    /* the same, but it stays away until all have noticed */
     FATES
@@ -30,10 +30,10 @@ typedef struct {
 } fault;
 
 enum {
-    HEALTHY = 3,  /* rounds before the first fault */
-    PERIOD = 13,  /* messages of two rounds, and one more */
-    CALM = 6,     /* rounds at the end, without a fault */
-    PATIENCE = 60 /* seconds */
+    HEALTHY = 3,    /* rounds before the first fault */
+    PERIOD = 13,    /* messages of two rounds, and one more */
+    QUIET = 6,      /* rounds at the end, without a fault */
+    TIME_LIMIT = 60 /* seconds */
 };
 static const double TRAVEL = 0.001, TIMEOUT = 0.2; /* seconds from one message to the next, and until one is missed */
 
@@ -91,7 +91,7 @@ holds(const p2pi_machine *a, const p2pi_machine *b)
     return e == NULL && f == NULL;
 }
 
-/* Edges in order; -1: one of them is not what it says. */
+/* Returns the number of live edges, or -1 if the ends of one of them disagree. */
 static int
 count_edges(void)
 {
@@ -166,7 +166,7 @@ overtake(message *l)
 }
 
 static void
-meet(fate what, message *l)
+apply_fate(fate what, message *l)
 {
     message again;
 
@@ -190,7 +190,7 @@ meet(fate what, message *l)
     default:
         office_deliver(&office, l);
     }
-    office_tear(l);
+    office_discard(l);
 }
 
 /* ---- a run */
@@ -199,8 +199,8 @@ static const char *
 play(const fault *faults, size_t count)
 {
     unsigned messages = 0;
-    uint32_t calm = 0;
-    size_t met = 0;
+    uint32_t quiet_until = 0;
+    size_t applied = 0;
     int edges;
 
     log_text[0] = '\0';
@@ -208,22 +208,22 @@ play(const fault *faults, size_t count)
     office.on_log = on_log;
     for (uint32_t i = 0; i < OFFICE_NODES; i++)
         ck_ok(office_start(&office, i));
-    while (office.now < PATIENCE) {
+    while (office.now < TIME_LIMIT) {
         if (office.count == 0)
             office_wait(&office, office_due(&office));
         else {
             message l = office_take(&office, 0);
-            const int strikes = met < count && least_round() >= HEALTHY && messages++ == faults[met].at;
+            const int strikes = applied < count && least_round() >= HEALTHY && messages++ == faults[applied].at;
 
             office_wait(&office, office.now + TRAVEL);
-            meet(strikes ? faults[met++].fate : FATES, &l);
-            calm = strikes ? least_round() + CALM : calm;
+            apply_fate(strikes ? faults[applied++].fate : FATES, &l);
+            quiet_until = strikes ? least_round() + QUIET : quiet_until;
         }
         if ((edges = count_edges()) < 0)
             return "estimates differ over an edge that is in order";
         if (edges < OFFICE_NODES)
-            calm = least_round() + CALM;
-        else if (met == count && least_round() > calm)
+            quiet_until = least_round() + QUIET;
+        else if (applied == count && least_round() > quiet_until)
             return NULL;
     }
     return "not all edges are in order again";
@@ -286,7 +286,7 @@ START_TEST(the_first_rounds_have_short_deadlines)
 }
 END_TEST
 
-/* Node 1 is started once more elsewhere, says hello and ends: its neighbours then listen to nothing but that start. */
+/* Node 1 is started once more elsewhere, sends its hello and ends. Its neighbours then accept only that session. */
 static void
 start_elsewhere(void)
 {
@@ -309,15 +309,15 @@ START_TEST(a_node_outlives_other_starts_of_itself)
     while (least_round() < HEALTHY)
         go_on(INFINITY);
     for (int again = 0; again < 3; again++) {
-        uint32_t calm;
+        uint32_t quiet_until;
 
         start_elsewhere();
         while (count_edges() == OFFICE_NODES)
             go_on(INFINITY);
-        while (count_edges() < OFFICE_NODES && office.now < PATIENCE)
-            go_on(PATIENCE);
-        for (calm = least_round() + CALM; least_round() < calm && office.now < PATIENCE;)
-            go_on(PATIENCE);
+        while (count_edges() < OFFICE_NODES && office.now < TIME_LIMIT)
+            go_on(TIME_LIMIT);
+        for (quiet_until = least_round() + QUIET; least_round() < quiet_until && office.now < TIME_LIMIT;)
+            go_on(TIME_LIMIT);
         ck_assert_int_eq(count_edges(), OFFICE_NODES);
     }
     office_close(&office);

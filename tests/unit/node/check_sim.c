@@ -82,7 +82,7 @@ START_TEST(identity_compresses_nothing_or_is_refused)
 }
 END_TEST
 
-/* Real messages on virtual time: who meets whom depends on nothing else. */
+/* Real messages on virtual time: only the seed decides the pairs. */
 START_TEST(asynchronous_runs_repeat)
 {
     static const p2p_sim_links links = { .latency = 0.01, .compute = 0.004 };
@@ -124,7 +124,7 @@ START_TEST(every_kind_has_rules)
 END_TEST
 
 /* A vector that no round expects, from a neighbour: it counts against it, and nothing else happens. */
-START_TEST(an_ask_among_common_rounds_is_bad)
+START_TEST(a_pair_request_in_common_rounds_is_invalid)
 {
     p2p_swarm *s = swarm_of(4, KEYS("topology=ring", "method=gt", "compressor=identity", "rounds=300"));
     p2p_node_config config = config_of(s, &out);
@@ -135,7 +135,7 @@ START_TEST(an_ask_among_common_rounds_is_bad)
     m = p2pi_sim_run_machine(run, 0);
     while (p2pi_machine_look(m).round < 20)
         ck_assert_int_eq(p2pi_sim_run_step(run), 1);
-    for (p2pi_kind kind = P2PI_ASK; kind <= P2PI_ANSWER; kind++) {
+    for (p2pi_kind kind = P2PI_PAIR_REQUEST; kind <= P2PI_PAIR_REPLY; kind++) {
         p2pi_header h = { .kind = kind,
                           .type = P2P_F64,
                           .fingerprint = m->node.fingerprint,
@@ -150,7 +150,7 @@ START_TEST(an_ask_among_common_rounds_is_bad)
         p2pi_header_write(&h, packet->bytes);
         client.arrived(client.user, h.sender, packet);
     }
-    ck_log(&out, "ask in a swarm that has common rounds");
+    ck_log(&out, "pair-request in a swarm that has common rounds");
     while (p2pi_sim_run_step(run))
         ;
     ck_ok(p2pi_sim_run_status(run));
@@ -160,7 +160,7 @@ START_TEST(an_ask_among_common_rounds_is_bad)
 }
 END_TEST
 
-/* A neighbour of another release: nothing it says can be read, but who it is and why are told. */
+/* The messages of another protocol version cannot be read. The health record names the neighbour and the reason. */
 START_TEST(another_protocol_is_refused_by_name)
 {
     p2p_swarm *s = swarm_of(4, KEYS("topology=ring"));
@@ -266,19 +266,19 @@ END_TEST
 typedef struct {
     size_t reports;
     double worst; /* difference from the value that the node's problem has there */
-} values_told;
+} value_errors;
 
 static void
 compare_value(void *user, const p2p_report *report)
 {
-    values_told *told = user;
+    value_errors *errors = user;
     p2p_problem *own;
     double value;
 
     ck_ok(p2p_problem_new(&own, "quadratic:dim=6", NULL, P2P_F64, report->rank, 4, 1));
     ck_ok(p2p_problem_value(own, report->x, NULL, 0, &value));
-    told->worst = fmax(told->worst, isnan(report->value) ? INFINITY : fabs(report->value - value));
-    told->reports++;
+    errors->worst = fmax(errors->worst, isnan(report->value) ? INFINITY : fabs(report->value - value));
+    errors->reports++;
     p2p_problem_destroy(&own);
 }
 
@@ -286,14 +286,14 @@ compare_value(void *user, const p2p_report *report)
 START_TEST(reports_have_a_value_on_request)
 {
     p2p_swarm *s = swarm_of(4, KEYS("problem=quadratic:dim=6", "seed=1", "rounds=12", "report-every=5"));
-    values_told told = { 0, 0 };
+    value_errors errors = { 0, 0 };
     p2p_node_config config = {
-        .size = sizeof config, .swarm = s, .on_report = compare_value, .user = &told, .values = !_i
+        .size = sizeof config, .swarm = s, .on_report = compare_value, .user = &errors, .values = !_i
     };
 
     ck_ok(p2p_swarm_run(&config, "sim", &ideal, NULL, NULL));
-    ck_assert_uint_eq(told.reports, 4 * 3);
-    ck_assert(_i ? isinf(told.worst) : told.worst == 0);
+    ck_assert_uint_eq(errors.reports, 4 * 3);
+    ck_assert(_i ? isinf(errors.worst) : errors.worst == 0);
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -463,7 +463,7 @@ START_TEST(survivors_go_on_to_their_optimum)
 }
 END_TEST
 
-START_TEST(a_split_swarm_says_so)
+START_TEST(a_partition_is_logged)
 {
     const int left[8] = { 1, 1, 1, 0, 0, 0, 0, 1 }, right[8] = { 0, 0, 0, 0, 1, 1, 0, 0 };
     p2p_swarm *s = swarm_of(8, KEYS("rounds=600"));
@@ -585,7 +585,7 @@ START_TEST(halves_resume_as_one_swarm)
 }
 END_TEST
 
-START_TEST(a_node_alone_waits_and_then_says_so)
+START_TEST(a_node_alone_waits_and_then_fails)
 {
     p2p_swarm *s = swarm_of(2, KEYS("rounds=1000", "topology=path", "connect-timeout=5"));
     p2pi_sim_run *run = start(s, &usual);
@@ -626,7 +626,7 @@ START_TEST(a_node_that_is_started_again_joins)
 }
 END_TEST
 
-/* The frozen node's neighbours drop it; when it thaws it is behind, leaves rounds out, and takes part again. */
+/* The frozen node's neighbours drop it; when it thaws, it skips rounds and takes part again. */
 START_TEST(a_node_that_was_frozen_catches_up)
 {
     static const size_t victims[] = { 0, 3, 7 };
@@ -838,7 +838,7 @@ START_TEST(a_failing_callback_ends_its_node_alone)
 }
 END_TEST
 
-START_TEST(what_cannot_run_is_said)
+START_TEST(settings_that_cannot_run_are_refused)
 {
     static const struct {
         const char *transport, *message;
@@ -888,7 +888,7 @@ sim_suite(void)
     tcase_add_test(runs, asynchronous_runs_repeat);
     tcase_add_test(runs, asynchronous_runs_end_in_agreement);
     tcase_add_test(runs, every_kind_has_rules);
-    tcase_add_test(runs, an_ask_among_common_rounds_is_bad);
+    tcase_add_test(runs, a_pair_request_in_common_rounds_is_invalid);
     tcase_add_test(runs, another_protocol_is_refused_by_name);
     tcase_add_test(runs, all_end_together_by_tolerance);
     tcase_add_loop_test(runs, all_end_together_without_vectors_in_some_rounds, 0, 4);
@@ -899,13 +899,13 @@ sim_suite(void)
     tcase_add_test(runs, a_request_ends_all_after_one_round);
     tcase_add_loop_test(runs, a_request_waits_for_rounds_with_vectors, 0, 3);
     tcase_add_test(runs, a_request_at_the_start_ends_all_after_one_round);
-    tcase_add_loop_test(runs, what_cannot_run_is_said, 0, 5);
+    tcase_add_loop_test(runs, settings_that_cannot_run_are_refused, 0, 5);
     tcase_add_test(runs, threads_do_what_the_simulator_does);
     suite_add_tcase(suite, runs);
     tcase_set_timeout(faults, 60);
     tcase_add_test(faults, survivors_go_on_to_their_optimum);
-    tcase_add_test(faults, a_split_swarm_says_so);
-    tcase_add_test(faults, a_node_alone_waits_and_then_says_so);
+    tcase_add_test(faults, a_partition_is_logged);
+    tcase_add_test(faults, a_node_alone_waits_and_then_fails);
     tcase_add_loop_test(faults, a_node_that_is_started_again_joins, 0, 3);
     tcase_add_loop_test(faults, a_node_that_was_frozen_catches_up, 0, 3);
     tcase_add_loop_test(faults, late_messages_do_no_harm, 0, 3);

@@ -126,7 +126,7 @@ START_TEST(every_default_is_a_value)
 }
 END_TEST
 
-START_TEST(bad_values_say_what_is_allowed)
+START_TEST(errors_name_the_allowed_values)
 {
     static const struct {
         const char *key, *value, *message;
@@ -301,7 +301,7 @@ START_TEST(later_faults_name_the_line_too)
 }
 END_TEST
 
-START_TEST(missing_files_are_told)
+START_TEST(missing_files_are_reported)
 {
     p2p_swarm *s;
 
@@ -346,14 +346,14 @@ swarm_suite(void)
     tcase_add_test(tc, the_compressor_suits_the_method_unless_it_is_given);
     tcase_add_test(tc, defaults_and_values);
     tcase_add_test(tc, every_default_is_a_value);
-    tcase_add_loop_test(tc, bad_values_say_what_is_allowed, 0, 14);
+    tcase_add_loop_test(tc, errors_name_the_allowed_values, 0, 14);
     tcase_add_test(tc, nodes_are_checked);
     tcase_add_test(tc, a_description_in_use_is_fixed);
     tcase_add_test(tc, the_spec_may_count_the_nodes);
     tcase_add_test(tc, what_is_written_reads_back);
     tcase_add_loop_test(tc, bad_files_name_the_line, 0, 21);
     tcase_add_test(tc, later_faults_name_the_line_too);
-    tcase_add_test(tc, missing_files_are_told);
+    tcase_add_test(tc, missing_files_are_reported);
     tcase_add_loop_test(tc, no_member_has_an_option_twice, 0, P2P_FAMILY_COUNT);
     suite_add_tcase(suite, tc);
     return suite;

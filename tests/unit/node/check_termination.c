@@ -32,11 +32,11 @@ ring(uint32_t n)
 }
 
 /*
- * Run rounds until every node has ended. Node i is calm from round calm_from[i] on, and asked to stop in asked[i].
+ * Run rounds until every node has ended. Node i votes for the end from round votes_from[i] on, and asked to stop in asked[i].
  * Vectors are sent in every `every`-th round.
  */
 static void
-vote(const graph *g, uint32_t every, const uint32_t *calm_from, const uint32_t *asked, uint32_t *ended,
+vote(const graph *g, uint32_t every, const uint32_t *votes_from, const uint32_t *asked, uint32_t *ended,
      p2pi_termination *s)
 {
     for (uint32_t i = 0; i < g->n; i++) {
@@ -53,27 +53,27 @@ vote(const graph *g, uint32_t every, const uint32_t *calm_from, const uint32_t *
                 continue;
             for (uint32_t j = 0; j < g->n; j++)
                 if (exchanged && g->edge[i][j])
-                    p2pi_termination_fold(&s[i], sent[j].calm, sent[j].stop);
-            p2pi_termination_close(&s[i], k + 1, exchanged, k >= calm_from[i], k == asked[i], g->diameter);
+                    p2pi_termination_merge_votes(&s[i], sent[j].end_count, sent[j].stop);
+            p2pi_termination_close(&s[i], k + 1, exchanged, k >= votes_from[i], k == asked[i], g->diameter);
             if (s[i].stop <= k + 1)
                 ended[i] = k + 1;
         }
     }
 }
 
-START_TEST(all_end_together_after_all_were_calm)
+START_TEST(all_end_together_after_all_have_voted)
 {
     graph graphs[] = { ring(8), path(7), ring(3), path(2) };
     const graph *g = &graphs[_i];
-    uint32_t calm[MOST], asked[MOST], ended[MOST];
+    uint32_t votes_from[MOST], asked[MOST], ended[MOST];
     p2pi_termination s[MOST];
 
     for (uint32_t last = 0; last < g->n; last++) {
         for (uint32_t i = 0; i < g->n; i++) {
-            calm[i] = i == last ? 40 : 5 + i;
+            votes_from[i] = i == last ? 40 : 5 + i;
             asked[i] = P2PI_NEVER;
         }
-        vote(g, 1, calm, asked, ended, s);
+        vote(g, 1, votes_from, asked, ended, s);
         for (uint32_t i = 0; i < g->n; i++)
             ck_assert_uint_eq(ended[i], ended[0]);
         ck_assert_uint_gt(ended[0], 40);
@@ -86,15 +86,15 @@ START_TEST(a_request_reaches_all)
 {
     graph graphs[] = { ring(8), path(7), ring(3), path(2) };
     const graph *g = &graphs[_i];
-    uint32_t calm[MOST], asked[MOST], ended[MOST];
+    uint32_t votes_from[MOST], asked[MOST], ended[MOST];
     p2pi_termination s[MOST];
 
     for (uint32_t who = 0; who < g->n; who++) {
         for (uint32_t i = 0; i < g->n; i++) {
-            calm[i] = P2PI_NEVER;
+            votes_from[i] = P2PI_NEVER;
             asked[i] = i == who ? 10 : i == (who + 1) % g->n ? 11 : P2PI_NEVER;
         }
-        vote(g, 1, calm, asked, ended, s);
+        vote(g, 1, votes_from, asked, ended, s);
         for (uint32_t i = 0; i < g->n; i++)
             ck_assert_uint_eq(ended[i], 11 + g->diameter);
     }
@@ -102,20 +102,20 @@ START_TEST(a_request_reaches_all)
 END_TEST
 
 /* Nodes that send vectors in every third round only, as scaffnew does in random rounds. */
-START_TEST(rounds_without_vectors_carry_no_news)
+START_TEST(rounds_without_vectors_carry_no_votes)
 {
     graph graphs[] = { ring(8), path(7), ring(3), path(2) };
     const graph *g = &graphs[_i];
-    uint32_t calm[MOST], asked[MOST], ended[MOST];
+    uint32_t votes_from[MOST], asked[MOST], ended[MOST];
     p2pi_termination s[MOST];
 
     for (uint32_t who = 0; who < g->n; who++)
         for (int request = 0; request < 2; request++) {
             for (uint32_t i = 0; i < g->n; i++) {
-                calm[i] = request ? P2PI_NEVER : i == who ? 40 : 5 + i;
+                votes_from[i] = request ? P2PI_NEVER : i == who ? 40 : 5 + i;
                 asked[i] = request && i == who ? 40 : P2PI_NEVER;
             }
-            vote(g, 3, calm, asked, ended, s);
+            vote(g, 3, votes_from, asked, ended, s);
             for (uint32_t i = 0; i < g->n; i++)
                 ck_assert_uint_eq(ended[i], ended[0]);
             ck_assert_uint_gt(ended[0], 40);
@@ -123,15 +123,15 @@ START_TEST(rounds_without_vectors_carry_no_news)
 }
 END_TEST
 
-START_TEST(nobody_ends_while_one_is_restless)
+START_TEST(no_node_ends_while_one_does_not_vote)
 {
     graph g = ring(8);
-    uint32_t calm[MOST] = { 0 }, asked[MOST], ended[MOST];
+    uint32_t votes_from[MOST] = { 0 }, asked[MOST], ended[MOST];
     p2pi_termination s[MOST];
 
     memset(asked, 0xff, sizeof asked);
-    calm[3] = P2PI_NEVER;
-    vote(&g, 1, calm, asked, ended, s);
+    votes_from[3] = P2PI_NEVER;
+    vote(&g, 1, votes_from, asked, ended, s);
     for (uint32_t i = 0; i < g.n; i++)
         ck_assert_uint_eq(ended[i], 0);
 }
@@ -154,8 +154,8 @@ START_TEST(the_earlier_round_wins)
     p2pi_termination s;
 
     p2pi_termination_start(&s);
-    p2pi_termination_hear(&s, 30);
-    p2pi_termination_hear(&s, 40);
+    p2pi_termination_merge_stop(&s, 30);
+    p2pi_termination_merge_stop(&s, 40);
     p2pi_termination_close(&s, P2PI_NEVER - 2, 1, 0, 1, 1000);
     ck_assert(s.stop == 30);
 }
@@ -189,10 +189,10 @@ START_TEST(only_its_own_key_stops_a_node_by_an_enquiry)
     ck_assert_int_eq(office_open(&office, swarm), P2P_OK);
     office.on_ask = no_reply;
     ck_assert_int_eq(office_start(&office, 0), P2P_OK);
-    ck_assert_int_eq(end_after_enquiry(&office, 1, 1, P2PI_FLAG_ASKED), P2P_END_NONE);
-    ck_assert_int_eq(end_after_enquiry(&office, 2, 0, P2PI_FLAG_ASKED), P2P_END_NONE);
+    ck_assert_int_eq(end_after_enquiry(&office, 1, 1, P2PI_FLAG_STOP), P2P_END_NONE);
+    ck_assert_int_eq(end_after_enquiry(&office, 2, 0, P2PI_FLAG_STOP), P2P_END_NONE);
     ck_assert_int_eq(end_after_enquiry(&office, 0, 0, 0), P2P_END_NONE);
-    ck_assert_int_eq(end_after_enquiry(&office, 0, 0, P2PI_FLAG_ASKED), P2P_END_STOPPED);
+    ck_assert_int_eq(end_after_enquiry(&office, 0, 0, P2PI_FLAG_STOP), P2P_END_STOPPED);
     office_close(&office);
     p2p_swarm_destroy(&swarm);
 }
@@ -204,10 +204,10 @@ termination_suite(void)
     Suite *suite = suite_create("termination");
     TCase *tc = tcase_create("agreement");
 
-    tcase_add_loop_test(tc, all_end_together_after_all_were_calm, 0, 4);
+    tcase_add_loop_test(tc, all_end_together_after_all_have_voted, 0, 4);
     tcase_add_loop_test(tc, a_request_reaches_all, 0, 4);
-    tcase_add_loop_test(tc, rounds_without_vectors_carry_no_news, 0, 4);
-    tcase_add_test(tc, nobody_ends_while_one_is_restless);
+    tcase_add_loop_test(tc, rounds_without_vectors_carry_no_votes, 0, 4);
+    tcase_add_test(tc, no_node_ends_while_one_does_not_vote);
     tcase_add_test(tc, a_node_alone_ends_at_once);
     tcase_add_test(tc, the_earlier_round_wins);
     tcase_add_test(tc, only_its_own_key_stops_a_node_by_an_enquiry);

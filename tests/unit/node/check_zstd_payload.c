@@ -72,7 +72,7 @@ START_TEST(spoilt_bytes_are_refused)
         size_t length;
 
         received[at] ^= 0xFF;
-        /* Some bytes may change and still be packed data, of as many bytes as they say. */
+        /* Some bytes may change and still be packed data, of the declared length. */
         if ((length = p2pi_zstd_payload_length(received, len, LEN)) > 0)
             ck_assert_int_ne(p2pi_zstd_payload_unpack(&zstd, received, len, again, length), P2P_ENOMEM);
         received[at] ^= 0xFF;

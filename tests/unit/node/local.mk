@@ -30,7 +30,7 @@ check_node_CPPFLAGS = $(unit_cppflags)
 check_node_CFLAGS = $(unit_cflags)
 check_node_LDADD = $(unit_ldadd)
 
-# How edges come back after two faults that are up to RESYNC_DEPTH messages apart: minutes.
+# Edges are restored after two faults that are up to RESYNC_DEPTH messages apart. This takes minutes.
 .PHONY: check-resync
 check-resync: check_node$(EXEEXT)
 	CK_RUN_CASE=explored RESYNC_DEPTH=$${RESYNC_DEPTH:-40} ./check_node

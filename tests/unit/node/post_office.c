@@ -88,7 +88,7 @@ office_copy(const message *l)
 }
 
 void
-office_tear(message *l)
+office_discard(message *l)
 {
     free(l->packet);
     l->packet = NULL;
@@ -98,7 +98,7 @@ void
 office_put(post_office *self, message l)
 {
     if (self->count == OFFICE_MESSAGES)
-        office_tear(&l);
+        office_discard(&l);
     else
         self->messages[self->count++] = l;
 }
@@ -127,7 +127,7 @@ office_deliver(post_office *self, message *l)
         l->packet = NULL;
         settle(self, l->to);
     }
-    office_tear(l);
+    office_discard(l);
 }
 
 double
@@ -150,7 +150,7 @@ office_wait(post_office *self, double until)
 }
 
 static void
-tell_neighbours(post_office *self, uint32_t rank, p2pi_link_event event)
+notify_neighbours(post_office *self, uint32_t rank, p2pi_link_event event)
 {
     for (uint32_t i = 0; i < OFFICE_NODES; i++) {
         p2p_neighbourhood near = p2p_topology_at(self->swarm->layout->topology, i);
@@ -182,7 +182,7 @@ office_start(post_office *self, uint32_t rank)
     self->link[rank] = (office_link){ { &link_vt }, self, rank };
     p2pi_machine_attach(self->machine[rank], &self->link[rank].base);
     p2pi_machine_start(self->machine[rank], self->now);
-    tell_neighbours(self, rank, P2PI_LINK_UP);
+    notify_neighbours(self, rank, P2PI_LINK_UP);
     return P2P_OK;
 }
 
@@ -190,7 +190,7 @@ void
 office_kill(post_office *self, uint32_t rank)
 {
     p2pi_machine_destroy(&self->machine[rank]);
-    tell_neighbours(self, rank, P2PI_LINK_DOWN);
+    notify_neighbours(self, rank, P2PI_LINK_DOWN);
 }
 
 p2p_status
@@ -207,7 +207,7 @@ void
 office_close(post_office *self)
 {
     while (self->count > 0)
-        office_tear(&self->messages[--self->count]);
+        office_discard(&self->messages[--self->count]);
     for (uint32_t i = 0; i < OFFICE_NODES; i++)
         p2pi_machine_destroy(&self->machine[i]);
     p2pi_pool_destroy(&self->pool);

@@ -1,5 +1,5 @@
 /*
- * A few nodes in one thread, whose messages wait at a post office until the caller says what becomes of each. Time
+ * A few nodes in one thread, whose messages wait at a post office until the caller delivers or discards each. Time
  * passes as the caller lets it.
  */
 #ifndef POST_OFFICE_H
@@ -22,7 +22,7 @@ typedef struct {
 
 typedef struct post_office {
     p2p_swarm *swarm;
-    p2p_log_fn *on_log; /* NULL: nobody listens */
+    p2p_log_fn *on_log; /* NULL: no log */
     p2p_ask_fn *on_ask; /* NULL: the nodes do not reply to enquiries */
     void *user;
     const p2p_identity *identities; /* by rank; NULL: the nodes have no keys */
@@ -41,15 +41,15 @@ void office_close(post_office *self);
 
 /** Start a node, for the first time or again; its neighbours notice. */
 p2p_status office_start(post_office *self, uint32_t rank);
-/** End it without a word. What is on its way from it still arrives. */
+/** End a node without a bye. Its messages in transit still arrive. */
 void office_kill(post_office *self, uint32_t rank);
 
-/** Take a message out of the order; the caller delivers it, puts it back or tears it up. */
+/** Take a message out of the order; the caller delivers it, puts it back or discards it. */
 message office_take(post_office *self, size_t i);
 message office_copy(const message *l);
 /** At the end of the order. */
 void office_put(post_office *self, message l);
-void office_tear(message *l);
+void office_discard(message *l);
 /** Hand it over, and let the receiver do what it then can. */
 void office_deliver(post_office *self, message *l);
 

@@ -9,18 +9,18 @@
 static const p2pi_header sample = {
     .kind = P2PI_DATA,
     .type = P2P_F64,
-    .flags = P2PI_FLAG_ASKED,
+    .flags = P2PI_FLAG_STOP,
     .fingerprint = UINT64_C(0x0123456789abcdef),
     .sender = 7,
     .session = 0xdeadbeef,
     .round = 1000000,
-    .stage = 1,
+    .hop = 1,
     .doublings = 5,
-    .slot = 2,
+    .number = 2,
     .sequence = UINT64_C(0x1122334455667788),
     .dim = 50,
     .payload = 3,
-    .calm = 9,
+    .end_count = 9,
     .stop = P2PI_NEVER,
 };
 
@@ -33,10 +33,10 @@ START_TEST(header_reads_back)
     ck_ok(p2pi_header_read(&h, bytes, sizeof bytes));
     ck_assert(h.kind == sample.kind && h.type == sample.type && h.flags == sample.flags);
     ck_assert(h.fingerprint == sample.fingerprint && h.sender == sample.sender && h.session == sample.session);
-    ck_assert(h.round == sample.round && h.stage == sample.stage && h.doublings == sample.doublings &&
-              h.slot == sample.slot);
+    ck_assert(h.round == sample.round && h.hop == sample.hop && h.doublings == sample.doublings &&
+              h.number == sample.number);
     ck_assert(h.sequence == sample.sequence && h.dim == sample.dim && h.payload == sample.payload);
-    ck_assert(h.calm == sample.calm && h.stop == sample.stop);
+    ck_assert(h.end_count == sample.end_count && h.stop == sample.stop);
 }
 END_TEST
 
@@ -253,13 +253,13 @@ START_TEST(edges_are_checked)
 }
 END_TEST
 
-/* The receiver's last vector is `behind` rounds older than the sample. */
+/* The receiver's last vector is `lag` rounds older than the sample. */
 static int
-reads_short(const uint8_t *bytes, size_t len, uint32_t session, int behind, p2pi_header *out)
+reads_short(const uint8_t *bytes, size_t len, uint32_t session, int lag, p2pi_header *out)
 {
     return p2pi_header_is_short(bytes, len) && p2pi_short_header_read(out, bytes, len) == P2P_OK &&
-           p2pi_short_header_complete(out, bytes, session, sample.sequence - (uint64_t)behind,
-                                      sample.round - (uint32_t)behind);
+           p2pi_short_header_complete(out, bytes, session, sample.sequence - (uint64_t)lag,
+                                      sample.round - (uint32_t)lag);
 }
 
 START_TEST(a_short_header_is_read_correctly_or_refused)
@@ -268,11 +268,11 @@ START_TEST(a_short_header_is_read_correctly_or_refused)
     const size_t len = p2pi_short_header_write(&sample, bytes) + sample.payload;
     p2pi_header h;
 
-    for (int behind = -1000; behind < 1000; behind++)
-        ck_assert_int_eq(reads_short(bytes, len, sample.session, behind, &h), behind >= -128 && behind < 128);
+    for (int lag = -1000; lag < 1000; lag++)
+        ck_assert_int_eq(reads_short(bytes, len, sample.session, lag, &h), lag >= -128 && lag < 128);
     ck_assert(reads_short(bytes, len, sample.session, 100, &h));
     ck_assert(h.round == sample.round && h.sequence == sample.sequence && h.sender == 7 && h.payload == 3);
-    ck_assert(h.stage == 1 && h.doublings == 5 && h.slot == 2 && h.flags == sample.flags);
+    ck_assert(h.hop == 1 && h.doublings == 5 && h.number == 2 && h.flags == sample.flags);
     ck_assert(!reads_short(bytes, len, sample.session + 1, 0, &h));
     for (size_t cut = 0; cut < len; cut++)
         ck_assert(!reads_short(bytes, cut, sample.session, 0, &h));
@@ -287,14 +287,14 @@ END_TEST
 START_TEST(a_short_header_has_6_to_18_bytes)
 {
     const p2pi_header usual = { .sender = 127, .round = 1000, .payload = 19, .stop = P2PI_NEVER };
-    const p2pi_header longest = { .flags = 3, .sender = UINT32_MAX, .stage = 255, .doublings = 255, .slot = 65535 };
+    const p2pi_header longest = { .flags = 3, .sender = UINT32_MAX, .hop = 255, .doublings = 255, .number = 65535 };
     uint8_t bytes[P2PI_SHORT_HEADER_MAX];
     p2pi_header h;
 
     ck_assert_uint_eq(p2pi_short_header_write(&usual, bytes), 6);
     ck_assert_uint_eq(p2pi_short_header_write(&longest, bytes), sizeof bytes);
     ck_ok(p2pi_short_header_read(&h, bytes, sizeof bytes));
-    ck_assert(h.sender == UINT32_MAX && h.slot == 65535);
+    ck_assert(h.sender == UINT32_MAX && h.number == 65535);
     ck_assert(p2pi_short_header_fits(&usual, 999) && !p2pi_short_header_fits(&usual, 900));
     ck_assert(!p2pi_short_header_fits(&usual, P2PI_NEVER) && !p2pi_short_header_fits(&sample, sample.round));
 }

@@ -1,4 +1,4 @@
-/* Seals: what is signed holds, and nothing else does. */
+/* Signed digests: only the signed bytes are valid. */
 #include "runner.h"
 
 #include "wire/signed_digest.h"
@@ -18,23 +18,23 @@ setup(void)
 static p2pi_signed_digest
 sign(void)
 {
-    p2pi_signed_digest seal = { .rank = 2, .round = 300, .digest = { 1, 2, 3 } };
+    p2pi_signed_digest record = { .rank = 2, .round = 300, .digest = { 1, 2, 3 } };
 
-    p2pi_signed_digest_sign(&seal, 77, secret);
-    return seal;
+    p2pi_signed_digest_sign(&record, 77, secret);
+    return record;
 }
 
 START_TEST(only_what_was_signed_holds)
 {
-    const p2pi_signed_digest seal = sign();
+    const p2pi_signed_digest record = sign();
     p2pi_signed_digest changed;
 
-    ck_assert(p2pi_signed_digest_holds(&seal, 77, public_key));
-    ck_assert(!p2pi_signed_digest_holds(&seal, 78, public_key));
-    for (size_t i = 0; i < sizeof seal; i++) {
-        changed = seal;
+    ck_assert(p2pi_signed_digest_is_valid(&record, 77, public_key));
+    ck_assert(!p2pi_signed_digest_is_valid(&record, 78, public_key));
+    for (size_t i = 0; i < sizeof record; i++) {
+        changed = record;
         ((uint8_t *)&changed)[i] ^= 1;
-        ck_assert_msg(!p2pi_signed_digest_holds(&changed, 77, public_key), "byte %zu", i);
+        ck_assert_msg(!p2pi_signed_digest_is_valid(&changed, 77, public_key), "byte %zu", i);
     }
 }
 END_TEST
@@ -56,17 +56,18 @@ START_TEST(the_signing_key_follows_from_the_secret)
 }
 END_TEST
 
-START_TEST(seals_are_read_as_written)
+START_TEST(signed_digests_are_read_as_written)
 {
-    const p2pi_signed_digest seals[2] = { sign(), { .rank = 1, .round = UINT32_MAX } };
+    const p2pi_signed_digest records[2] = { sign(), { .rank = 1, .round = UINT32_MAX } };
     uint8_t bytes[2 * P2PI_SIGNED_DIGEST_BYTES + 1];
     p2pi_signed_digest read[P2PI_SIGNED_DIGESTS_MAX];
-    size_t count, len = p2pi_signed_digests_write(bytes, seals, 2);
+    size_t count, len = p2pi_signed_digests_write(bytes, records, 2);
 
     ck_ok(p2pi_signed_digests_read(bytes, len, 3, read, &count));
     ck_assert_uint_eq(count, 2);
-    ck_assert_mem_eq(read, seals, sizeof seals);
-    ck_fails(p2pi_signed_digests_read(bytes, len, 2, read, &count), P2P_EPROTO, "seal of node 2: there are 2");
+    ck_assert_mem_eq(read, records, sizeof records);
+    ck_fails(p2pi_signed_digests_read(bytes, len, 2, read, &count), P2P_EPROTO,
+             "signed digest of node 2: there are 2");
     for (size_t cut = 0; cut <= sizeof bytes; cut++)
         if (cut % P2PI_SIGNED_DIGEST_BYTES != 0 || cut == 0)
             ck_fails(p2pi_signed_digests_read(bytes, cut, 3, read, &count), P2P_EPROTO, "expected 1 to 64");
@@ -76,13 +77,13 @@ END_TEST
 Suite *
 signed_digest_suite(void)
 {
-    Suite *suite = suite_create("seals");
-    TCase *tc = tcase_create("seals");
+    Suite *suite = suite_create("signed digests");
+    TCase *tc = tcase_create("signed digests");
 
     tcase_add_checked_fixture(tc, setup, NULL);
     tcase_add_test(tc, only_what_was_signed_holds);
     tcase_add_test(tc, the_signing_key_follows_from_the_secret);
-    tcase_add_test(tc, seals_are_read_as_written);
+    tcase_add_test(tc, signed_digests_are_read_as_written);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -28,14 +28,15 @@ write_vector(p2pi_engine *self, p2p_vec v, uint8_t *out, size_t *len)
 }
 
 p2p_status
-p2pi_engine_meet(p2pi_engine *self, double share, const uint8_t *bytes, size_t size, uint8_t *out, size_t *len)
+p2pi_engine_pair_reply(p2pi_engine *self, double fraction, const uint8_t *bytes, size_t size, uint8_t *out,
+                       size_t *len)
 {
     const p2p_vec d = self->exchanged;
     const p2p_status st = read_vector(self, bytes, size);
 
     if (st != P2P_OK)
         return st;
-    p2p_vec_combine(d, share, p2p_view_of(d), -share, p2p_view_of(self->x));
+    p2p_vec_combine(d, fraction, p2p_view_of(d), -fraction, p2p_view_of(self->x));
     if (write_vector(self, d, out, len) != P2P_OK)
         return p2pi_fail_context(P2P_EPROTO, "the distance to its vector is too large");
     p2p_vec_axpy(self->x, 1, p2p_view_of(d));
@@ -43,7 +44,7 @@ p2pi_engine_meet(p2pi_engine *self, double share, const uint8_t *bytes, size_t s
 }
 
 p2p_status
-p2pi_engine_settle(p2pi_engine *self, const uint8_t *bytes, size_t size)
+p2pi_engine_pair_finish(p2pi_engine *self, const uint8_t *bytes, size_t size)
 {
     const p2p_status st = read_vector(self, bytes, size);
 
@@ -53,13 +54,13 @@ p2pi_engine_settle(p2pi_engine *self, const uint8_t *bytes, size_t size)
 }
 
 p2p_status
-p2pi_engine_ask(p2pi_engine *self, uint8_t *out, size_t *len)
+p2pi_engine_pair_request(p2pi_engine *self, uint8_t *out, size_t *len)
 {
     return p2pi_engine_explain(self, write_vector(self, self->x, out, len));
 }
 
 double
-p2pi_engine_moved(const p2pi_engine *self)
+p2pi_engine_pair_distance(const p2pi_engine *self)
 {
     const double norm = p2p_vec_norm2(p2p_view_of(self->x));
 
