@@ -2,7 +2,7 @@
 ACLOCAL_AMFLAGS = -I m4
 AM_CPPFLAGS = -I$(top_srcdir)/include -I$(top_srcdir)/src
 AM_CFLAGS = $(P2P_CFLAGS) $(ZMQ_CFLAGS) $(SODIUM_CFLAGS) $(BLAS_CFLAGS) $(LAPACKE_CFLAGS) $(YAML_CFLAGS) \
-	$(EXPAT_CFLAGS) $(ZLIB_CFLAGS) $(ZSTD_CFLAGS)
+	$(EXPAT_CFLAGS) $(ZLIB_CFLAGS) $(ZSTD_CFLAGS) $(JANSSON_CFLAGS)
 AM_LDFLAGS = $(P2P_LDFLAGS)
 
 bin_PROGRAMS =
@@ -54,7 +54,7 @@ uninstall-hook:
 # libcore.la holds every object; the installed library exports P2P_API of it, the unit tests see all of it.
 libcore_la_SOURCES =
 library_libs = $(ZMQ_LIBS) $(SODIUM_LIBS) $(BLAS_LIBS) $(LAPACKE_LIBS) $(YAML_LIBS) $(EXPAT_LIBS) $(ZLIB_LIBS) \
-	$(ZSTD_LIBS) $(MINIZIP_LIBS)
+	$(ZSTD_LIBS) $(MINIZIP_LIBS) $(JANSSON_LIBS)
 libcore_la_LIBADD = $(library_libs)
 libp2popt_la_SOURCES =
 libp2popt_la_LIBADD = libcore.la
@@ -72,6 +72,7 @@ include src/topology/local.mk
 include src/aggregate/local.mk
 include src/data/local.mk
 include src/problem/local.mk
+include src/model/local.mk
 include src/solve/local.mk
 include src/attack/local.mk
 include src/collective/local.mk

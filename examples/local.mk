@@ -1,12 +1,16 @@
 # Scripts use the tool, the programs the library alone; tests run all of them.
 EXTRA_DIST += %D%/by-hand.sh %D%/compare-compressors.sh %D%/fashion.sh %D%/own-method.sh
-example_programs = embed factorise factorise-alone federated game network rule sensors thermometer
+example_programs = classify embed factorise factorise-alone federated game network rule sensors thermometer
 check_PROGRAMS += $(example_programs)
 tests/examples.log: $(example_programs) $(check_SCRIPTS)
 embed_SOURCES = %D%/embed.c
 embed_CPPFLAGS = -I$(top_srcdir)/include
 embed_CFLAGS = $(P2P_CFLAGS)
 embed_LDADD = libp2popt.la
+classify_SOURCES = %D%/classify.c
+classify_CPPFLAGS = $(embed_CPPFLAGS)
+classify_CFLAGS = $(P2P_CFLAGS)
+classify_LDADD = libp2popt.la
 factorise_SOURCES = %D%/factorise.c
 factorise_CPPFLAGS = $(embed_CPPFLAGS)
 factorise_CFLAGS = $(P2P_CFLAGS)

@@ -4,6 +4,12 @@
 
 embed() { "$BUILDDIR/embed" >embed.out && said embed.out "3.000000000 3.000000000 5.000000000"; }
 check "embed.c finds the mean of its rows" embed
+classify() {
+    "$BUILDDIR/classify" >classify.out && awk '/^f - f/ { good = $5 < 1e-12 } END { exit !good }' classify.out &&
+        said classify.out "accuracy 0.833" && "$P2POPT" predict --model model.json sample:heart >table 2>summary &&
+        said summary "accuracy 0.833"
+}
+check "classify.c reaches the optimum, and the tool reads its model" classify
 game() { "$BUILDDIR/game" >game.out && said game.out "rock 0.500000, paper 0.166667, scissors 0.333333"; }
 check "game.c finds how often to play what" game
 network() {

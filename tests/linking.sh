@@ -13,7 +13,7 @@ compiles() {
         LD_LIBRARY_PATH=$BUILDDIR/.libs ./embed >embed.out && said embed.out "3.000000000 3.000000000 5.000000000"
 }
 check "a program needs no package but p2popt to compile and link" compiles
-links_statically() { flags_of --static --libs >static.out && said static.out -lzmq -lsodium && ! grep jansson static.out; }
+links_statically() { flags_of --static --libs >static.out && said static.out -lzmq -lsodium -ljansson && ! grep microhttpd static.out; }
 check "static linking names the libraries that the library uses" links_statically
 # Threads of nodes that still run would crash without its code.
 stays_loaded() { readelf -d "$BUILDDIR/.libs/libp2popt.so" >dynamic.out && said dynamic.out NODELETE; }

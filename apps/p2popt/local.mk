@@ -12,9 +12,6 @@ p2popt_SOURCES = \
 	%D%/graph/topology_attackers.c %D%/graph/topology_attackers.h \
 	%D%/graph/topology_command.c \
 	%D%/graph/topology_draw.c %D%/graph/topology_draw.h \
-	%D%/model/model_file.h %D%/model/model_reader.c %D%/model/model_writer.c \
-	%D%/model/predict_command.c \
-	%D%/model/predictions.c %D%/model/predictions.h \
 	%D%/operate/admit_command.c \
 	%D%/operate/control_socket.c %D%/operate/control_socket.h \
 	%D%/operate/doctor_command.c \
@@ -38,6 +35,7 @@ p2popt_SOURCES = \
 	%D%/run/failure_reasons.c %D%/run/failure_reasons.h \
 	%D%/run/folder_lock.c %D%/run/folder_lock.h \
 	%D%/run/local_swarm.c %D%/run/local_swarm.h \
+	%D%/run/model_output.c %D%/run/model_output.h \
 	%D%/run/progress_line.c %D%/run/progress_line.h \
 	%D%/run/report_interval.h \
 	%D%/run/report_pipe.c %D%/run/report_pipe.h \
@@ -46,6 +44,7 @@ p2popt_SOURCES = \
 	%D%/run/run_results.c %D%/run/run_results.h \
 	%D%/run/slow_run.c %D%/run/slow_run.h \
 	%D%/run/tolerated_nodes.c %D%/run/tolerated_nodes.h \
+	%D%/solve/predict_command.c \
 	%D%/solve/solve_command.c \
 	%D%/sweep/sweep_command.c \
 	%D%/sweep/sweep_ratio.c %D%/sweep/sweep_ratio.h \

@@ -103,7 +103,10 @@ P2P_API p2p_status p2p_data_split(const p2p_data *whole, const char *rule, size_
  */
 P2P_API p2p_status p2p_data_validation(const p2p_data *whole, const char *rule, size_t nodes, p2p_data **out);
 
-/** From memory: rows x features row-major doubles, one label a row; both are copied. */
+/**
+ * From memory: rows x features row-major doubles, and one label for each row. Both are copied.
+ * Rows for p2p_model_predict need no labels: with NULL, here and below, all labels are NaN.
+ */
 P2P_API p2p_status p2p_data_from_dense(p2p_data **out, size_t rows, size_t features, const double *a,
                                        const double *labels);
 /**

@@ -1,13 +1,66 @@
-/* Trained models: the solution of a problem in a form that predicts the labels of new rows. */
+/*
+ * Trained models: the solution of a problem in a form that predicts the labels of new rows, and its file model.json.
+ * p2popt-model(5) describes the file. A model never changes, so threads may share it.
+ */
 #ifndef P2POPT_MODEL_H
 #define P2POPT_MODEL_H
 
 #include <p2popt/array.h>
+#include <p2popt/node.h>
 #include <p2popt/problem.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
+
+typedef struct p2p_model p2p_model;
+
+/* ---- making, writing and reading */
+
+typedef enum { P2P_TOLERANCE_NONE, P2P_TOLERANCE_REACHED, P2P_TOLERANCE_MISSED } p2p_tolerance_state;
+
+/** The run that has found a solution. The file records it. */
+typedef struct {
+    size_t size;            /* sizeof(p2p_training) */
+    const char *problem;    /* spec; NULL: p2p_problem_spec */
+    const char *data;       /* path as for p2p_data_read, whose options p2p_model_read_rows uses again; may be NULL */
+    size_t nodes;           /* 0: as in p2p_problem_new */
+    const p2p_swarm *swarm; /* for the endpoints of the sites; may be NULL */
+    const p2p_absence *absences; /* these four members are those of the last p2p_report */
+    size_t absence_count;
+    const uint32_t *unconfirmed;
+    size_t unconfirmed_count;
+    double value; /* f(x); NaN: unknown */
+    int value_is_estimate;
+    double tolerance; /* 0: none */
+    p2p_tolerance_state reached;
+    uint32_t rounds;
+} p2p_training;
+
+/**
+ * Make the model of a problem at a point. It borrows nothing. The scaling of the data becomes part of its arrays.
+ *
+ * @param problem  of any node. If it predicts no labels, or is NULL, the model has the kind P2P_MODEL_NONE.
+ * @param x        p2p_problem_dim doubles.
+ * @param training NULL: nothing is known about the run.
+ * @return P2P_OK; P2P_EINVAL: training->size, or a rank is invalid; P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x,
+                                 const p2p_training *training);
+/**
+ * Write NAME.json, and NAME.npz if the model is a network or very large. Each file appears whole or not at all.
+ * Several processes may write the same path. P2P_EIO, P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_model_write(const p2p_model *self, const char *path);
+/**
+ * Read such files. They need not be trusted.
+ *
+ * @return P2P_OK; P2P_EIO; P2P_EPARSE; P2P_ENOTSUP: the kind is P2P_MODEL_NONE; P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_model_read(p2p_model **out, const char *path);
+P2P_API void p2p_model_destroy(p2p_model **self);
+
+/* ---- the content */
 
 /** The function from the features a, in the units of the file, to the scores. */
 typedef enum {
@@ -18,42 +71,60 @@ typedef enum {
     P2P_MODEL_RVFL    /* see p2popt-problems(7). Arrays: keys (features x hidden), low, high, kappa, W */
 } p2p_model_kind;
 
-/** The program sets `size`. It may also fill the other members itself. */
 typedef struct {
-    size_t size; /* sizeof(p2p_model) */
+    size_t size; /* sizeof(p2p_model_info) of the library */
     p2p_model_kind kind;
-    /** 0: the score is the prediction. Else the highest score wins. A single score >= 0 selects class 1 of two. */
-    size_t classes;
-    double first_label, label_step; /* the label of class c is first_label + c label_step */
-    int logits;                     /* the logistic function or softmax turns the scores into probabilities */
-    size_t count;
-    p2p_array *arrays; /* of doubles. The list and the entries are from malloc */
-} p2p_model;
+    /**
+     * The columns, without scaling and sites. Class c has the label schema->classes[c], and the name
+     * schema->label.levels[c] if the labels are text. A regression has no classes.
+     */
+    const p2p_schema *schema;
+    /** schema->features names, such as "age" and "smoker=yes". NULL if the arrays are in a .npz file. */
+    const char *const *feature_names;
+    const p2p_array *arrays; /* of doubles */
+    size_t array_count;
+    p2p_tolerance_state reached;
+    size_t failed_sites, unconfirmed_sites; /* numbers of sites that were absent in the training */
+} p2p_model_info;
+
+/** The result and everything that it points to belong to self. */
+P2P_API const p2p_model_info *p2p_model_describe(const p2p_model *self);
+
+/* ---- predictions */
+
+/** Matrices are row-major, with a row for each row of the data. */
+typedef struct {
+    size_t size; /* sizeof(p2p_prediction) of the library */
+    size_t rows;
+    /** 1 for a regression, whose score is the prediction. Else one for each class, or 1 for two classes. */
+    size_t score_count;
+    const double *scores;
+    /** The class with the highest score, from 0. A single score >= 0 selects class 1. NULL: a regression. */
+    const size_t *classes;
+    /** A column for each class. NULL: a regression, or the scores are no logits, as for svm. */
+    const double *probabilities;
+    size_t labelled; /* rows with a label */
+    size_t foreign;  /* rows whose label is no class of the model. They count as wrong */
+    /** Measures over the rows with a label. NaN: the measure does not apply, or is undefined. */
+    double accuracy, auc, rmse, r2;
+} p2p_prediction;
 
 /**
- * Make the model of a problem at the point x. The scaling of the data becomes part of the arrays.
- *
- * @param x p2p_problem_dim doubles.
- * @return P2P_OK; P2P_EINVAL: out->size is not valid; P2P_ENOMEM. Call p2p_model_clear also after an error.
+ * Read new rows from a file, as p2popt-predict(1) does. This is p2p_data_read_as with the schema of the model, and
+ * with the options of the training that the file needs, such as na. The errors are the same.
  */
-P2P_API p2p_status p2p_problem_model(const p2p_problem *problem, const double *x, p2p_model *out);
-P2P_API void p2p_model_clear(p2p_model *self);
-
-/** Append a matrix, or a vector if cols is 0. entries: copied; NULL: zeros. P2P_ENOMEM. */
-P2P_API p2p_status p2p_model_add(p2p_model *self, size_t rows, size_t cols, const double *entries);
-
-/** Write the arrays as a .npz file of NumPy, which appears whole or not at all. P2P_EIO, P2P_ENOMEM. */
-P2P_API p2p_status p2p_model_write_arrays(const p2p_model *self, const char *path);
-/** Read such a file into a model that has its kind and no arrays. P2P_EIO, P2P_EPARSE, P2P_ENOMEM. */
-P2P_API p2p_status p2p_model_read_arrays(p2p_model *self, const char *path);
+P2P_API p2p_status p2p_model_read_rows(const p2p_model *self, const char *path, p2p_data **out);
 
 /**
- * Compute the scores of all rows of a data set that is not scaled.
+ * Apply the model to rows.
  *
- * @param scores set to a matrix of doubles with a row for each row of the data. Free it with p2p_array_clear.
- * @return P2P_OK; P2P_EINVAL: the arrays do not fit each other, the classes or the data; P2P_ENOMEM.
+ * @param rows from p2p_model_read_rows, or features that are not scaled from p2p_data_from_dense or _from_sparse.
+ * @param out  owned by the caller; NULL on error.
+ * @return P2P_OK; P2P_EINVAL: the arrays do not fit each other, the classes or the rows; P2P_ENOTSUP: the kind is
+ *         P2P_MODEL_NONE; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_model_scores(const p2p_model *self, const p2p_data *data, p2p_array *scores);
+P2P_API p2p_status p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **out);
+P2P_API void p2p_prediction_destroy(p2p_prediction **self);
 
 #ifdef __cplusplus
 }

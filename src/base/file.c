@@ -40,6 +40,19 @@ is_no_file(const char *path)
            (stat(path, &about) == 0 && !S_ISREG(about.st_mode) && !S_ISDIR(about.st_mode));
 }
 
+/* A thread cannot read the umask safely, so open applies it to a second file with the name that mkstemp has found. */
+static int
+open_temporary(char *name, mode_t mode)
+{
+    const int fd = mkstemp(name);
+
+    if (fd < 0 || mode != P2PI_FILE_UMASK)
+        return fd;
+    close(fd);
+    unlink(name);
+    return open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+}
+
 p2p_status
 p2pi_file_begin(p2pi_new_file *out, const char *path, mode_t mode)
 {
@@ -52,11 +65,12 @@ p2pi_file_begin(p2pi_new_file *out, const char *path, mode_t mode)
     in_place = is_no_file(path) || is_no_file(out->path);
     if (!in_place)
         snprintf(out->temporary, sizeof out->temporary, "%s.XXXXXX", out->path);
-    if ((fd = in_place ? open(out->path, O_WRONLY | O_APPEND | O_CLOEXEC) : mkstemp(out->temporary)) < 0) {
+    if ((fd = in_place ? open(out->path, O_WRONLY | O_APPEND | O_CLOEXEC) : open_temporary(out->temporary, mode)) <
+        0) {
         out->temporary[0] = '\0';
         return p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
     }
-    if ((!in_place && fchmod(fd, mode) != 0) || (out->stream = fdopen(fd, "wb")) == NULL) {
+    if ((!in_place && mode != P2PI_FILE_UMASK && fchmod(fd, mode) != 0) || (out->stream = fdopen(fd, "wb")) == NULL) {
         p2p_status st = p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
 
         close(fd);

@@ -135,7 +135,7 @@ check_rows(const p2pi_rows *a, const double *labels)
             return p2p_fail(P2P_EINVAL, "data: starts[%zu] is %zu: expected ascending offsets from 0", j,
                             a->starts[j]);
     for (size_t j = 0; j < a->rows && st == P2P_OK; j++)
-        if ((st = check_row(a, j)) == P2P_OK && !isfinite(labels[j]))
+        if ((st = check_row(a, j)) == P2P_OK && labels != NULL && !isfinite(labels[j]))
             return p2p_fail(P2P_EINVAL, "data: label of row %zu: not finite", j);
     return st;
 }
@@ -174,7 +174,8 @@ copy_rows(p2p_data **out, const p2pi_rows *a, const double *labels)
         (st = p2pi_data_make(out, &storage, a->rows, a->cols, a->starts == NULL, entries)) != P2P_OK)
         return st;
     memcpy(storage.values, a->values, entries * sizeof *a->values);
-    memcpy(storage.labels, labels, a->rows * sizeof *labels);
+    for (size_t j = 0; j < a->rows; j++)
+        storage.labels[j] = labels != NULL ? labels[j] : NAN;
     if (a->starts != NULL) {
         memcpy(storage.columns, a->columns, entries * sizeof *a->columns);
         memcpy(storage.starts, a->starts, (a->rows + 1) * sizeof *a->starts);

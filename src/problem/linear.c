@@ -10,7 +10,6 @@
 #include "base/numeric/sum.h"
 #include "problem/bound.h"
 #include "problem/linear_losses.h"
-#include "problem/model/model_parts.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -254,15 +253,15 @@ linear_accuracy(p2p_problem *self, const double *x)
 }
 
 static p2p_status
-linear_describe(const p2p_problem *self, const double *x, p2p_model *out)
+linear_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 {
     const linear *s = self->state;
 
     out->kind = P2P_MODEL_LINEAR;
     out->logits = model_of(self)->loss == &p2pi_loss_logistic;
     if (model_of(self)->loss->two_classes)
-        p2pi_model_signs(out, self->data);
-    return p2pi_model_layer(out, 1, s->a.cols, x, s->param.intercept ? x + s->a.cols : NULL);
+        p2pi_predictor_signs(out, self->data);
+    return p2pi_predictor_layer(out, 1, s->a.cols, x, s->param.intercept ? x + s->a.cols : NULL);
 }
 
 /* ---- constants */

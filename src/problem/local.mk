@@ -11,6 +11,7 @@ libcore_la_SOURCES += \
 	%D%/matfac.c \
 	%D%/minibatch.c \
 	%D%/mlp.c \
+	%D%/predictor.c %D%/predictor.h \
 	%D%/problem.c %D%/problem_parts.c %D%/problems.h %D%/problems.def \
 	%D%/prox.c %D%/prox.h %D%/prox_kernels.inc \
 	%D%/random_network.c %D%/random_network.h \
@@ -20,10 +21,7 @@ libcore_la_SOURCES += \
 	%D%/saddle.c \
 	%D%/sensing.c \
 	%D%/softmax.c \
-	%D%/tiny_gan.c \
-	%D%/model/model_arrays.c \
-	%D%/model/model_parts.c %D%/model/model_parts.h \
-	%D%/model/model_scores.c
+	%D%/tiny_gan.c
 
 # The passes through a network, and other long loops.
 libkernels_la_SOURCES += \

@@ -10,7 +10,6 @@
 #include "base/fail.h"
 #include "base/token.h"
 #include "problem/dense_net.h"
-#include "problem/model/model_parts.h"
 
 #include <p2popt/random.h>
 
@@ -89,7 +88,7 @@ mlp_start(p2p_problem *self, double *x)
 }
 
 static p2p_status
-mlp_describe(const p2p_problem *self, const double *x, p2p_model *out)
+mlp_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 {
     const mlp *s = self->state;
     p2p_status st = P2P_OK;
@@ -97,9 +96,9 @@ mlp_describe(const p2p_problem *self, const double *x, p2p_model *out)
     out->kind = s->param.tanh ? P2P_MODEL_TANH : P2P_MODEL_RELU;
     out->logits = !s->param.squares;
     if (!s->param.squares)
-        p2pi_model_classes(out, self->data, s->net.widths[s->net.count]);
+        p2pi_predictor_classes(out, self->data, s->net.widths[s->net.count]);
     for (const p2p_layer *l = self->layers; l < self->layers + self->layer_count && st == P2P_OK; l += 2)
-        st = p2pi_model_layer(out, l->rows, l->cols, x + l->offset, x + l[1].offset);
+        st = p2pi_predictor_layer(out, l->rows, l->cols, x + l->offset, x + l[1].offset);
     return st;
 }
 

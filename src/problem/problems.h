@@ -5,8 +5,8 @@
 #include "base/arena.h"
 #include "data/dataset.h"
 #include "problem/domain.h"
+#include "problem/predictor.h"
 
-#include <p2popt/model.h>
 #include <p2popt/problem.h>
 
 enum {
@@ -45,8 +45,8 @@ typedef struct {
     void (*start)(p2p_problem *self, double *x);            /* NULL: zero */
     /** grad of a node of floats, in floats: for models where the double's exactness costs twice the time. */
     void (*grad_f32)(p2p_problem *self, const float *x, const size_t *idx, size_t m, float *g); /* NULL-able */
-    /** Fill an empty model, for the features as the data set has them. NULL: the problem predicts nothing. */
-    p2p_status (*describe)(const p2p_problem *self, const double *x, p2p_model *out);
+    /** Fill an empty predictor, for the features as the data set has them. NULL: the problem predicts nothing. */
+    p2p_status (*describe)(const p2p_problem *self, const double *x, p2pi_predictor *out);
 } p2pi_problem_vt;
 
 struct p2p_problem {

@@ -10,7 +10,6 @@
 
 #include "base/fail.h"
 #include "base/numeric/lanczos.h"
-#include "problem/model/model_parts.h"
 
 #include <math.h>
 #include <string.h>
@@ -182,10 +181,10 @@ robust_constants(p2p_problem *self, double *smoothness, double *convexity)
 }
 
 static p2p_status
-robust_describe(const p2p_problem *self, const double *x, p2p_model *out)
+robust_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 {
     out->kind = P2P_MODEL_LINEAR;
-    return p2pi_model_layer(out, 1, features_of(self), x, NULL);
+    return p2pi_predictor_layer(out, 1, features_of(self), x, NULL);
 }
 
 static const p2p_option robust_options[] = {

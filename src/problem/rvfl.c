@@ -8,7 +8,6 @@
  *
  * Rosato, Panella, Osipov, Kleyko, arXiv:2106.00881 and 2106.09831.
  */
-#include "problem/model/model_parts.h"
 #include "problem/problems.h"
 #include "problem/random_network.h"
 #include "problem/ridge.h"
@@ -243,21 +242,22 @@ rvfl_accuracy(p2p_problem *self, const double *x)
 }
 
 static p2p_status
-rvfl_describe(const p2p_problem *self, const double *x, p2p_model *out)
+rvfl_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 {
     const rvfl *s = self->state;
     const p2pi_ranges *ranges = &self->data->whole->ranges;
     const double kappa = s->net.kappa;
 
     out->kind = P2P_MODEL_RVFL;
-    p2pi_model_classes(out, self->data, s->k);
-    if (p2p_model_add(out, s->net.features, s->net.hidden, NULL) != P2P_OK ||
-        p2p_model_add(out, s->net.features, 0, ranges->low) != P2P_OK ||
-        p2p_model_add(out, s->net.features, 0, ranges->high) != P2P_OK || p2p_model_add(out, 1, 0, &kappa) != P2P_OK)
+    p2pi_predictor_classes(out, self->data, s->k);
+    if (p2pi_predictor_add(out, s->net.features, s->net.hidden, NULL) != P2P_OK ||
+        p2pi_predictor_add(out, s->net.features, 0, ranges->low) != P2P_OK ||
+        p2pi_predictor_add(out, s->net.features, 0, ranges->high) != P2P_OK ||
+        p2pi_predictor_add(out, 1, 0, &kappa) != P2P_OK)
         return P2P_ENOMEM;
     for (size_t i = 0; i < s->net.features * s->net.hidden; i++)
         ((double *)out->arrays[P2PI_RVFL_KEYS].data)[i] = s->net.keys[i];
-    return p2p_model_add(out, s->k, s->net.hidden, x);
+    return p2pi_predictor_add(out, s->k, s->net.hidden, x);
 }
 
 static const p2p_option rvfl_options[] = {

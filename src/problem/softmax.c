@@ -14,7 +14,6 @@
 #include "base/fail.h"
 #include "base/numeric/sum.h"
 #include "problem/bound.h"
-#include "problem/model/model_parts.h"
 
 #include <math.h>
 #include <string.h>
@@ -298,14 +297,14 @@ softmax_accuracy(p2p_problem *self, const double *x)
 }
 
 static p2p_status
-softmax_describe(const p2p_problem *self, const double *x, p2p_model *out)
+softmax_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 {
     const softmax *s = self->state;
 
     out->kind = P2P_MODEL_LINEAR;
     out->logits = 1;
-    p2pi_model_classes(out, self->data, s->k);
-    return p2pi_model_layer(out, s->k, s->p, x, s->param.intercept ? x + s->k * s->p : NULL);
+    p2pi_predictor_classes(out, self->data, s->k);
+    return p2pi_predictor_layer(out, s->k, s->p, x, s->param.intercept ? x + s->k * s->p : NULL);
 }
 
 static p2p_status

@@ -7,6 +7,7 @@ fuzz_programs = \
 	fuzz_edges \
 	fuzz_graphml \
 	fuzz_libsvm \
+	fuzz_model \
 	fuzz_npy \
 	fuzz_swarm \
 	fuzz_wire
@@ -59,6 +60,11 @@ fuzz_libsvm_SOURCES = %D%/fuzz_libsvm.c %D%/fuzz_data.c %D%/fuzz_data.h $(fuzz_d
 fuzz_libsvm_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"libsvm\"
 fuzz_libsvm_LDFLAGS = $(fuzz_ldflags)
 fuzz_libsvm_LDADD = libcore.la
+
+fuzz_model_SOURCES = %D%/fuzz_model.c $(fuzz_driver)
+fuzz_model_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"model\"
+fuzz_model_LDFLAGS = $(fuzz_ldflags)
+fuzz_model_LDADD = libcore.la
 
 fuzz_npy_SOURCES = %D%/fuzz_npy.c %D%/fuzz_data.c %D%/fuzz_data.h $(fuzz_driver)
 fuzz_npy_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"npy\"

@@ -6,6 +6,7 @@ include tests/unit/compress/local.mk
 include tests/unit/node/local.mk
 include tests/unit/data/local.mk
 include tests/unit/problem/local.mk
+include tests/unit/model/local.mk
 include tests/unit/sim/local.mk
 include tests/unit/solve/local.mk
 include tests/unit/tool/local.mk

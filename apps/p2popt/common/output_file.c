@@ -54,31 +54,16 @@ output_begin(output_file *self, const char *folder, const char *name)
     return output_begin_path(self, path);
 }
 
-static p2p_status
-begin(output_file *self, const char *path, const char *tag)
+p2p_status
+output_begin_path(output_file *self, const char *path)
 {
     self->stream = NULL;
     if ((size_t)snprintf(self->path, sizeof self->path, "%s", path) >= sizeof self->path)
         return p2p_fail(P2P_EIO, "%.60s...: the name is too long", path);
-    snprintf(self->part, sizeof self->part, "%s%s.part", self->path, tag);
+    snprintf(self->part, sizeof self->part, "%s.part", self->path);
     if ((self->stream = fopen(self->part, "we")) == NULL)
         return p2p_fail(P2P_EIO, "%s: %s", self->part, strerror(errno));
     return P2P_OK;
-}
-
-p2p_status
-output_begin_path(output_file *self, const char *path)
-{
-    return begin(self, path, "");
-}
-
-p2p_status
-output_begin_shared(output_file *self, const char *path)
-{
-    char tag[16];
-
-    snprintf(tag, sizeof tag, ".%d", (int)getpid());
-    return begin(self, path, tag);
 }
 
 p2p_status

@@ -15,8 +15,6 @@ p2p_status output_folder(const char *folder);
 
 /** Start the file at path. P2P_EIO. */
 p2p_status output_begin_path(output_file *self, const char *path);
-/** Start a file that other processes may write at the same time. The last commit wins. P2P_EIO. */
-p2p_status output_begin_shared(output_file *self, const char *path);
 /** Start FOLDER/NAME. P2P_EIO. */
 p2p_status output_begin(output_file *self, const char *folder, const char *name);
 /** Flush, fsync, rename. On an error nothing is left behind. P2P_EIO. */

@@ -1,6 +1,6 @@
 #include "operate/node_model.h"
 
-#include "model/model_file.h"
+#include "run/model_output.h"
 #include "run/slow_run.h"
 
 #include <math.h>
@@ -38,22 +38,18 @@ node_model_write(const node_outcome *o, const char *folder)
     const int estimated = isnan(o->last->objective) && !isnan(o->estimate);
     solved s = { NULL, NULL };
     p2p_status st = p2p_node_data(o->node) != NULL ? open_solved(&s, o) : P2P_OK;
-    const model_source source = { .problem_spec = p2p_swarm_get(o->swarm, "problem"),
-                                  .data_spec = p2p_swarm_get(o->swarm, "data"),
-                                  .problem = s.problem,
-                                  .data = p2p_node_data(o->node),
-                                  .x = s.x,
-                                  .nodes = p2p_swarm_size(o->swarm),
-                                  .swarm = o->swarm,
-                                  .failed = o->failed,
-                                  .value = estimated ? o->estimate : o->last->objective,
-                                  .value_is_estimate = estimated,
-                                  .tolerance = strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL),
-                                  .reached = o->reached,
-                                  .rounds = o->last->round };
+    const p2p_training training = { .problem = p2p_swarm_get(o->swarm, "problem"),
+                                    .data = p2p_swarm_get(o->swarm, "data"),
+                                    .nodes = p2p_swarm_size(o->swarm),
+                                    .swarm = o->swarm,
+                                    .value = estimated ? o->estimate : o->last->objective,
+                                    .value_is_estimate = estimated,
+                                    .tolerance = strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL),
+                                    .reached = model_output_reached(o->reached),
+                                    .rounds = o->last->round };
 
     if (st == P2P_OK)
-        st = model_file_write_in(&source, folder);
+        st = model_output_write_in(&(model_output){ s.problem, s.x, training, o->failed }, folder);
     close_solved(&s);
     return st;
 }

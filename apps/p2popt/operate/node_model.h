@@ -9,7 +9,7 @@ typedef struct {
     p2p_swarm *swarm;
     const p2p_report *last;
     const failed_sites *failed;
-    int reached;     /* as in model_source */
+    int reached;     /* 1 or 0; -1: there is no tolerance */
     double estimate; /* of f; NaN: none */
 } node_outcome;
 

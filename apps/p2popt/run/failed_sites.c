@@ -74,10 +74,10 @@ failed_sites_count(const failed_sites *self)
     return count;
 }
 
-static int
-is_unconfirmed(const failed_sites *self, size_t rank)
+int
+failed_sites_is_unconfirmed(const failed_sites *self, size_t rank)
 {
-    return self->noticed[rank] && failed_sites_at(self, rank) == NULL;
+    return rank < self->nodes && self->noticed[rank] && failed_sites_at(self, rank) == NULL;
 }
 
 static void
@@ -94,7 +94,7 @@ print_unconfirmed(const failed_sites *self, const p2p_swarm *swarm, FILE *out)
     size_t count = 0;
 
     for (size_t rank = 0; rank < self->nodes; rank++)
-        if (is_unconfirmed(self, rank))
+        if (failed_sites_is_unconfirmed(self, rank))
             print_site(count++ == 0 ? "missing sites (unconfirmed):" : ",", swarm, rank, out);
     if (count > 0)
         fputc('\n', out);
@@ -141,7 +141,7 @@ failed_sites_unconfirmed_json(const failed_sites *self)
     json_t *list = json_array();
 
     for (size_t rank = 0; self != NULL && rank < self->nodes; rank++)
-        if (is_unconfirmed(self, rank))
+        if (failed_sites_is_unconfirmed(self, rank))
             json_array_append_new(list, json_integer((json_int_t)rank));
     return list;
 }

@@ -34,6 +34,8 @@ void failed_sites_take(failed_sites *self, const p2p_report *report);
 
 /** The absence of a node, or NULL. self may be NULL. */
 const p2p_absence *failed_sites_at(const failed_sites *self, size_t rank);
+/** Returns 1 if only unconfirmed notices name the node. */
+int failed_sites_is_unconfirmed(const failed_sites *self, size_t rank);
 size_t failed_sites_count(const failed_sites *self);
 
 /** Print a line for the unconfirmed sites and one for the failed sites, if any. swarm: for endpoints, or NULL. */

@@ -11,11 +11,11 @@
 #include "common/swarm_arguments.h"
 #include "common/swarm_part.h"
 #include "common/tuned_swarm.h"
-#include "model/model_file.h"
 #include "operate/log_level.h"
 #include "run/failure_reasons.h"
 #include "run/folder_lock.h"
 #include "run/local_swarm.h"
+#include "run/model_output.h"
 #include "run/progress_line.h"
 #include "run/report_interval.h"
 #include "run/run_profile.h"
@@ -318,7 +318,10 @@ shared_problem(void *user, size_t rank, p2p_problem **out)
     return P2P_OK;
 }
 
-/* The simulator has one thread, so its nodes can use the problems of an objective that excludes none. Nodes with data read them. */
+/*
+ * The simulator has one thread, so its nodes can use the problems of the objective. These are in the order of rank if
+ * no node is excluded. Nodes with data read them.
+ */
 static int
 shares_problems(const local_run *run)
 {
@@ -361,23 +364,20 @@ is_written(local_run *run, p2p_status st)
 static int
 write_results(local_run *run, const run_outcome *o, double *x)
 {
-    const model_source model = { .problem_spec = p2p_swarm_get(run->swarm, "problem"),
-                                 .data_spec = p2p_swarm_get(run->swarm, "data"),
-                                 .problem = local_objective_first(run->objective),
-                                 .data = p2p_objective_shard(run->objective, 0),
-                                 .x = x,
-                                 .nodes = run->nodes,
-                                 .failed = &run->failed,
-                                 .value = o->last.value,
-                                 .tolerance = strtod(p2p_swarm_get(run->swarm, "tolerance"), NULL),
-                                 .reached = run_reached(o),
-                                 .rounds = o->last.round };
+    const p2p_training training = { .problem = p2p_swarm_get(run->swarm, "problem"),
+                                    .data = p2p_swarm_get(run->swarm, "data"),
+                                    .nodes = run->nodes,
+                                    .value = o->last.value,
+                                    .tolerance = strtod(p2p_swarm_get(run->swarm, "tolerance"), NULL),
+                                    .reached = model_output_reached(run_reached(o)),
+                                    .rounds = o->last.round };
+    const model_output model = { local_objective_first(run->objective), x, training, &run->failed };
     char path[4200];
     int written;
 
     snprintf(path, sizeof path, "%s/solution.npy", run->output);
     written = is_written(run, output_commit_with(&run->rounds, &(p2p_array){ x, o->dim, 1, 1, P2P_F64 }, path));
-    return is_written(run, model_file_write_in(&model, run->output)) && written;
+    return is_written(run, model_output_write_in(&model, run->output)) && written;
 }
 
 /* Without a tolerance, a run of 1000 rounds or more is slow if it has not found three digits of f*. */

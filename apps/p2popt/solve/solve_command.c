@@ -5,7 +5,7 @@
 #include "common/local_objective.h"
 #include "common/output_file.h"
 #include "common/progress.h"
-#include "model/model_file.h"
+#include "run/model_output.h"
 
 #include <jansson.h>
 #include <math.h>
@@ -188,27 +188,25 @@ ends_with(const char *text, const char *ending)
 static p2p_status
 write_results(const solution *s, const request *r)
 {
-    const model_source model = { .problem_spec = r->problem,
-                                 .data_spec = r->data,
-                                 .problem = s->parts[0],
-                                 .data = p2p_objective_shard(s->objective, 0),
-                                 .x = s->x,
-                                 .nodes = s->count,
-                                 .value = s->found.value,
-                                 .reached = s->found.converged };
+    const p2p_training training = { .problem = r->problem,
+                                    .data = r->data,
+                                    .nodes = s->count,
+                                    .value = s->found.value,
+                                    .reached = model_output_reached(s->found.converged) };
+    const model_output model = { s->parts[0], s->x, training, NULL };
     struct stat about;
     char path[4200];
     p2p_status st, vector;
 
     if (ends_with(r->output, ".json"))
-        return model_file_write(&model, r->output);
+        return model_output_write(&model, r->output);
     if (ends_with(r->output, ".npy") || (stat(r->output, &about) == 0 && !S_ISDIR(about.st_mode)))
         return write_solution(s, r->output);
     if ((st = output_folder(r->output)) != P2P_OK)
         return st;
     snprintf(path, sizeof path, "%s/solution.npy", r->output);
     vector = write_solution(s, path);
-    st = model_file_write_in(&model, r->output);
+    st = model_output_write_in(&model, r->output);
     return st != P2P_OK ? st : vector;
 }
 

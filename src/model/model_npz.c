@@ -1,5 +1,5 @@
-/* The arrays of a model in a .npz file: a ZIP archive of .npy files. */
-#include "problem/model/model_parts.h"
+/* A .npz file is a ZIP archive of .npy files. */
+#include "model/model_npz.h"
 
 #include "base/fail.h"
 #include "base/file.h"
@@ -12,7 +12,7 @@
 enum { NAME_SIZE = 32, CHUNK = 1 << 20 };
 
 static char *
-name_of(const p2p_model *self, size_t i, char name[NAME_SIZE])
+name_of(const p2pi_predictor *self, size_t i, char name[NAME_SIZE])
 {
     static const char *const of_rvfl[P2PI_RVFL_ARRAYS] = { "keys", "low", "high", "kappa", "W" };
 
@@ -52,11 +52,11 @@ write_member(zipFile zip, const char *name, const p2p_array *array)
 }
 
 p2p_status
-p2p_model_write_arrays(const p2p_model *self, const char *path)
+p2pi_predictor_write(const p2pi_predictor *self, const char *path)
 {
     char name[NAME_SIZE];
     p2pi_new_file file;
-    p2p_status st = p2pi_file_begin(&file, path, 0644);
+    p2p_status st = p2pi_file_begin(&file, path, P2PI_FILE_UMASK);
     zipFile zip;
     int ok;
 
@@ -73,7 +73,7 @@ p2p_model_write_arrays(const p2p_model *self, const char *path)
 }
 
 static p2p_status
-take_next(p2p_model *self, const p2pi_stored_array *a, const char *path)
+take_next(p2pi_predictor *self, const p2pi_stored_array *a, const char *path)
 {
     char name[NAME_SIZE];
     double *entry;
@@ -83,7 +83,7 @@ take_next(p2p_model *self, const p2pi_stored_array *a, const char *path)
         a = a->next;
     if (a == NULL || a->layout.field_count > 1 || p2pi_npy_is_text(a->layout.fields))
         return p2p_fail(P2P_EPARSE, "%s: expected an array of numbers with the name %s", path, name);
-    if (p2p_model_add(self, a->shape.rows, a->shape.axes == 2 ? a->shape.cols : 0, NULL) != P2P_OK)
+    if (p2pi_predictor_add(self, a->shape.rows, a->shape.axes == 2 ? a->shape.cols : 0, NULL) != P2P_OK)
         return P2P_ENOMEM;
     entry = self->arrays[self->count - 1].data;
     for (size_t i = 0; i < a->shape.rows; i++)
@@ -94,7 +94,7 @@ take_next(p2p_model *self, const p2pi_stored_array *a, const char *path)
 }
 
 p2p_status
-p2p_model_read_arrays(p2p_model *self, const char *path)
+p2pi_predictor_read(p2pi_predictor *self, const char *path)
 {
     p2pi_stored_array *list = NULL;
     p2pi_input input = { .path = "" };

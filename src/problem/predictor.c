@@ -1,13 +1,13 @@
-#include "problem/model/model_parts.h"
+#include "problem/predictor.h"
 
 #include "base/fail.h"
-#include "problem/problems.h"
+#include "data/dataset.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 p2p_status
-p2p_model_add(p2p_model *self, size_t rows, size_t cols, const double *entries)
+p2pi_predictor_add(p2pi_predictor *self, size_t rows, size_t cols, const double *entries)
 {
     p2p_array *list = realloc(self->arrays, (self->count + 1) * sizeof *list);
     p2p_array array = { NULL, rows, cols > 0 ? cols : 1, cols > 0 ? 2 : 1, P2P_F64 };
@@ -23,7 +23,7 @@ p2p_model_add(p2p_model *self, size_t rows, size_t cols, const double *entries)
 }
 
 void
-p2p_model_clear(p2p_model *self)
+p2pi_predictor_clear(p2pi_predictor *self)
 {
     while (self->count > 0)
         p2p_array_clear(&self->arrays[--self->count]);
@@ -32,15 +32,15 @@ p2p_model_clear(p2p_model *self)
 }
 
 p2p_status
-p2pi_model_layer(p2p_model *self, size_t outputs, size_t inputs, const double *w, const double *b)
+p2pi_predictor_layer(p2pi_predictor *self, size_t outputs, size_t inputs, const double *w, const double *b)
 {
-    const p2p_status st = p2p_model_add(self, outputs, inputs, w);
+    const p2p_status st = p2pi_predictor_add(self, outputs, inputs, w);
 
-    return st == P2P_OK ? p2p_model_add(self, outputs, 0, b) : st;
+    return st == P2P_OK ? p2pi_predictor_add(self, outputs, 0, b) : st;
 }
 
 void
-p2pi_model_classes(p2p_model *self, const p2p_data *data, size_t count)
+p2pi_predictor_classes(p2pi_predictor *self, const p2p_data *data, size_t count)
 {
     double scale, shift;
 
@@ -51,7 +51,7 @@ p2pi_model_classes(p2p_model *self, const p2p_data *data, size_t count)
 }
 
 void
-p2pi_model_signs(p2p_model *self, const p2p_data *data)
+p2pi_predictor_signs(p2pi_predictor *self, const p2p_data *data)
 {
     double scale, shift;
 
@@ -84,8 +84,8 @@ unscale_range(p2p_array *arrays, size_t feature, const p2p_column *column)
     high[feature] = column->offset + column->spread * high[feature];
 }
 
-static void
-unscale(p2p_model *self, const p2p_schema *schema)
+void
+p2pi_predictor_unscale(p2pi_predictor *self, const p2p_schema *schema)
 {
     for (size_t c = 0, feature = 0; c < schema->column_count; c++)
         if (schema->columns[c].level_count > 0)
@@ -94,19 +94,4 @@ unscale(p2p_model *self, const p2p_schema *schema)
             unscale_range(self->arrays, feature++, &schema->columns[c]);
         else
             unscale_layer(self->arrays, feature++, &schema->columns[c]);
-}
-
-p2p_status
-p2p_problem_model(const p2p_problem *problem, const double *x, p2p_model *out)
-{
-    p2p_status st;
-
-    if (out->size < sizeof *out)
-        return p2p_fail(P2P_EINVAL, "p2p_model: size is %zu: expected %zu", out->size, sizeof *out);
-    *out = (p2p_model){ .size = out->size };
-    if (problem->vt == NULL || problem->vt->describe == NULL)
-        return P2P_OK;
-    if ((st = problem->vt->describe(problem, x, out)) == P2P_OK)
-        unscale(out, p2p_data_schema(problem->data));
-    return st;
 }

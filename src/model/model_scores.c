@@ -1,5 +1,5 @@
 /* Applies a model to rows. Its arrays may come from a file, so their shapes are checked first. */
-#include "problem/model/model_parts.h"
+#include "model/model_scores.h"
 
 #include "base/fail.h"
 #include "data/dataset.h"
@@ -16,7 +16,7 @@ is_vector(const p2p_array *a, size_t dim)
 }
 
 static int
-layers_fit(const p2p_model *self, size_t width)
+layers_fit(const p2pi_predictor *self, size_t width)
 {
     if (self->count == 0 || self->count % 2 != 0 || (self->kind == P2P_MODEL_LINEAR && self->count > 2))
         return 0;
@@ -27,7 +27,7 @@ layers_fit(const p2p_model *self, size_t width)
 }
 
 static int
-rvfl_fits(const p2p_model *self, size_t features)
+rvfl_fits(const p2pi_predictor *self, size_t features)
 {
     const p2p_array *a = self->arrays;
 
@@ -48,7 +48,7 @@ multiply(const p2p_array *w, const double *x, double *y)
 
 /* z becomes the scores of a row. The first layer keeps sparse rows sparse. */
 static void
-apply_layers(const p2p_model *self, const p2pi_rows *rows, size_t row, double *z, double *hidden)
+apply_layers(const p2pi_predictor *self, const p2pi_rows *rows, size_t row, double *z, double *hidden)
 {
     const p2p_array *a = self->arrays;
 
@@ -65,7 +65,7 @@ apply_layers(const p2p_model *self, const p2pi_rows *rows, size_t row, double *z
 }
 
 static p2p_status
-score_by_layers(const p2p_model *self, const p2pi_rows *rows, const p2p_array *scores)
+score_by_layers(const p2pi_predictor *self, const p2pi_rows *rows, const p2p_array *scores)
 {
     size_t widest = 1;
     double *work;
@@ -105,7 +105,7 @@ score_by_rvfl(const p2p_array *a, const p2pi_rows *rows, const p2p_array *scores
 }
 
 p2p_status
-p2p_model_scores(const p2p_model *self, const p2p_data *data, p2p_array *scores)
+p2pi_predictor_scores(const p2pi_predictor *self, const p2p_data *data, p2p_array *scores)
 {
     const p2pi_rows *rows = &data->rows;
     const int rvfl = self->kind == P2P_MODEL_RVFL;
@@ -114,7 +114,8 @@ p2p_model_scores(const p2p_model *self, const p2p_data *data, p2p_array *scores)
     if (!(rvfl ? rvfl_fits(self, rows->cols) : layers_fit(self, rows->cols)))
         return p2p_fail(P2P_EINVAL, "the layers of the model do not fit each other, or %zu features", rows->cols);
     scores->cols = self->arrays[self->count - 1].rows;
-    if (scores->cols > 1 ? scores->cols != self->classes : self->classes != 0 && self->classes != 2)
+    if (scores->cols == 1 ? self->classes != 0 && self->classes != 2
+                          : scores->cols == 0 || scores->cols != self->classes)
         return p2p_fail(P2P_EINVAL, "the model has %zu scores for %zu classes", scores->cols, self->classes);
     if ((scores->data = calloc(scores->rows, scores->cols * sizeof(double))) == NULL)
         return p2pi_fail_memory("scores", scores->rows * scores->cols * sizeof(double));

@@ -1,11 +1,21 @@
-#include "model/predictions.h"
+/* Classes and probabilities from the scores of a model, and their quality. */
+#include "base/fail.h"
+#include "model/model_scores.h"
+#include "model/model_state.h"
 
 #include <math.h>
 #include <stdlib.h>
 
+typedef struct {
+    p2p_array scores;
+    size_t classes;             /* 0: a regression */
+    const double *class_labels; /* the label of each class */
+    const double *labels;       /* the true label of each row; NaN: none */
+} scored_rows;
+
 /* A single score of two classes belongs to the second one. */
-double
-predicted_score(const predictions *self, size_t row, size_t which)
+static double
+predicted_score(const scored_rows *self, size_t row, size_t which)
 {
     const double *scores = (const double *)self->scores.data + row * self->scores.cols;
 
@@ -14,8 +24,8 @@ predicted_score(const predictions *self, size_t row, size_t which)
     return self->classes == 2 && which == 0 ? 0 : scores[0];
 }
 
-size_t
-predicted_class(const predictions *self, size_t row)
+static size_t
+predicted_class(const scored_rows *self, size_t row)
 {
     size_t best = 0;
 
@@ -27,8 +37,8 @@ predicted_class(const predictions *self, size_t row)
     return best;
 }
 
-double
-predicted_probability(const predictions *self, size_t row, size_t which)
+static double
+predicted_probability(const scored_rows *self, size_t row, size_t which)
 {
     double sum = 0;
 
@@ -40,7 +50,7 @@ predicted_probability(const predictions *self, size_t row, size_t which)
 /* ---- measures */
 
 static void
-measure_regression(const predictions *self, quality *q)
+measure_regression(const scored_rows *self, p2p_prediction *q)
 {
     double mean = 0, variation = 0, errors = 0;
 
@@ -59,7 +69,7 @@ measure_regression(const predictions *self, quality *q)
 
 /* Returns self->classes if the row has no label, or a foreign one. */
 static size_t
-true_class(const predictions *self, size_t row)
+true_class(const scored_rows *self, size_t row)
 {
     size_t c = 0;
 
@@ -69,7 +79,7 @@ true_class(const predictions *self, size_t row)
 }
 
 static void
-measure_classes(const predictions *self, quality *q)
+measure_classes(const scored_rows *self, p2p_prediction *q)
 {
     size_t right = 0;
 
@@ -77,7 +87,7 @@ measure_classes(const predictions *self, quality *q)
         if (!isnan(self->labels[j])) {
             q->labelled++;
             q->foreign += true_class(self, j) == self->classes;
-            right += true_class(self, j) == predicted_class(self, j);
+            right += true_class(self, j) == q->classes[j];
         }
     q->accuracy = q->labelled > 0 ? (double)right / (double)q->labelled : NAN;
 }
@@ -116,7 +126,7 @@ area_under_curve(ranked_row *rows, size_t count)
 
 /* Log-odds keep the order of probabilities that would round to 1. */
 static double
-log_odds(const predictions *self, size_t row, size_t which)
+log_odds(const scored_rows *self, size_t row, size_t which)
 {
     double top = -INFINITY, sum = 0;
 
@@ -129,7 +139,7 @@ log_odds(const predictions *self, size_t row, size_t which)
 
 /* The mean over the classes, each against the rest. */
 static p2p_status
-measure_ranking(const predictions *self, quality *q)
+measure_ranking(const scored_rows *self, p2p_prediction *q)
 {
     ranked_row *rows = calloc(self->scores.rows, sizeof *rows);
     double sum = 0;
@@ -149,13 +159,75 @@ measure_ranking(const predictions *self, quality *q)
     return P2P_OK;
 }
 
-p2p_status
-predictions_measure(const predictions *self, quality *out)
+/* ---- the prediction */
+
+static p2p_status
+classify(const scored_rows *self, int logits, p2p_prediction *out)
 {
-    *out = (quality){ .accuracy = NAN, .auc = NAN, .rmse = NAN, .r2 = NAN };
-    if (self->classes == 0)
-        measure_regression(self, out);
-    else
-        measure_classes(self, out);
-    return self->classes >= 2 ? measure_ranking(self, out) : P2P_OK;
+    size_t *classes = calloc(self->scores.rows, sizeof *classes);
+    double *probabilities = logits ? calloc(self->scores.rows, self->classes * sizeof *probabilities) : NULL;
+
+    out->classes = classes;
+    out->probabilities = probabilities;
+    if (classes == NULL || (logits && probabilities == NULL))
+        return p2p_fail(P2P_ENOMEM, "no memory for the classes of %zu rows", self->scores.rows);
+    for (size_t j = 0; j < self->scores.rows; j++) {
+        classes[j] = predicted_class(self, j);
+        for (size_t c = 0; logits && c < self->classes; c++)
+            *probabilities++ = predicted_probability(self, j, c);
+    }
+    measure_classes(self, out);
+    return out->labelled > 0 ? measure_ranking(self, out) : P2P_OK;
+}
+
+static p2p_status
+predict(const p2p_model *model, const p2p_data *rows, p2p_prediction *out)
+{
+    scored_rows scored = { .classes = model->schema.class_count,
+                           .class_labels = model->schema.classes,
+                           .labels = p2p_data_labels(rows) };
+    const p2p_status st = p2pi_predictor_scores(&model->predictor, rows, &scored.scores);
+
+    *out = (p2p_prediction){ .size = sizeof *out,
+                             .rows = scored.scores.rows,
+                             .score_count = scored.scores.cols,
+                             .scores = scored.scores.data,
+                             .accuracy = NAN,
+                             .auc = NAN,
+                             .rmse = NAN,
+                             .r2 = NAN };
+    if (st != P2P_OK)
+        return st;
+    if (scored.classes > 0)
+        return classify(&scored, model->predictor.logits, out);
+    measure_regression(&scored, out);
+    return P2P_OK;
+}
+
+p2p_status
+p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **out)
+{
+    p2p_status st;
+
+    *out = NULL;
+    if (self->predictor.kind == P2P_MODEL_NONE)
+        return p2p_fail(P2P_ENOTSUP,
+                        "the problem of the model predicts nothing: expected a regression or a classifier");
+    if ((*out = malloc(sizeof **out)) == NULL)
+        return p2pi_fail_memory("prediction", sizeof **out);
+    if ((st = predict(self, rows, *out)) != P2P_OK)
+        p2p_prediction_destroy(out);
+    return st;
+}
+
+void
+p2p_prediction_destroy(p2p_prediction **self)
+{
+    if (*self == NULL)
+        return;
+    free((void *)(*self)->scores);
+    free((void *)(*self)->classes);
+    free((void *)(*self)->probabilities);
+    free(*self);
+    *self = NULL;
 }

@@ -1,0 +1,53 @@
+#include "run/model_output.h"
+
+#include <stdlib.h>
+
+p2p_tolerance_state
+model_output_reached(int reached)
+{
+    return reached < 0 ? P2P_TOLERANCE_NONE : reached ? P2P_TOLERANCE_REACHED : P2P_TOLERANCE_MISSED;
+}
+
+/* Both lists have space for all nodes. */
+static p2p_status
+make_model(p2p_model **out, const model_output *self, p2p_absence *absences, uint32_t *unconfirmed)
+{
+    p2p_training training = self->training;
+
+    training.size = sizeof training;
+    training.absences = absences;
+    training.unconfirmed = unconfirmed;
+    for (size_t rank = 0; self->failed != NULL && rank < training.nodes; rank++)
+        if (failed_sites_at(self->failed, rank) != NULL)
+            absences[training.absence_count++] = *failed_sites_at(self->failed, rank);
+        else if (failed_sites_is_unconfirmed(self->failed, rank))
+            unconfirmed[training.unconfirmed_count++] = (uint32_t)rank;
+    return p2p_model_new(out, self->problem, self->x, &training);
+}
+
+p2p_status
+model_output_write(const model_output *self, const char *path)
+{
+    p2p_absence *absences = calloc(self->training.nodes, sizeof *absences);
+    uint32_t *unconfirmed = calloc(self->training.nodes, sizeof *unconfirmed);
+    p2p_model *model = NULL;
+    p2p_status st;
+
+    if (absences == NULL || unconfirmed == NULL)
+        st = p2p_fail(P2P_ENOMEM, "%s: no memory", path);
+    else if ((st = make_model(&model, self, absences, unconfirmed)) == P2P_OK)
+        st = p2p_model_write(model, path);
+    p2p_model_destroy(&model);
+    free(absences);
+    free(unconfirmed);
+    return st;
+}
+
+p2p_status
+model_output_write_in(const model_output *self, const char *folder)
+{
+    char path[4200];
+
+    snprintf(path, sizeof path, "%s/model.json", folder);
+    return model_output_write(self, path);
+}

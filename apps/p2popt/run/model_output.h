@@ -1,0 +1,22 @@
+/* The file model.json of a command. */
+#ifndef MODEL_OUTPUT_H
+#define MODEL_OUTPUT_H
+
+#include "run/failed_sites.h"
+
+/** A solution, and the run that has found it. */
+typedef struct {
+    const p2p_problem *problem; /* as for p2p_model_new */
+    const double *x;
+    p2p_training training;      /* without its size and its absences */
+    const failed_sites *failed; /* may be NULL */
+} model_output;
+
+/** reached: 1 or 0; -1 if there is no tolerance. */
+p2p_tolerance_state model_output_reached(int reached);
+
+p2p_status model_output_write(const model_output *self, const char *path);
+/** Write FOLDER/model.json. */
+p2p_status model_output_write_in(const model_output *self, const char *folder);
+
+#endif

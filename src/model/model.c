@@ -1,0 +1,162 @@
+/* Makes, reads and writes a model. */
+#include "base/fail.h"
+#include "base/file.h"
+#include "base/sized.h"
+#include "model/model_decode.h"
+#include "model/model_encode.h"
+#include "model/model_json.h"
+#include "model/model_npz.h"
+#include "problem/problems.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static p2p_status
+allocate(p2p_model **out)
+{
+    p2p_model *self = *out = calloc(1, sizeof *self);
+
+    if (self == NULL)
+        return p2pi_fail_memory("model", sizeof *self);
+    self->schema.size = sizeof self->schema;
+    self->info = (p2p_model_info){ .size = sizeof self->info, .schema = &self->schema };
+    return p2pi_arena_new(&self->arena);
+}
+
+/* Publishes the arrays, or destroys the model after an error. */
+static p2p_status
+finish(p2p_model **self, p2p_status st)
+{
+    if (st != P2P_OK) {
+        p2p_model_destroy(self);
+        return st;
+    }
+    (*self)->info.arrays = (*self)->predictor.arrays;
+    (*self)->info.array_count = (*self)->predictor.count;
+    return P2P_OK;
+}
+
+void
+p2p_model_destroy(p2p_model **self)
+{
+    if (*self == NULL)
+        return;
+    p2pi_predictor_clear(&(*self)->predictor);
+    p2pi_arena_destroy(&(*self)->arena);
+    json_decref((*self)->document);
+    free(*self);
+    *self = NULL;
+}
+
+const p2p_model_info *
+p2p_model_describe(const p2p_model *self)
+{
+    return &self->info;
+}
+
+/* ---- the model of a problem */
+
+static p2p_status
+take_training(p2p_training *own, const p2p_training *given, const p2p_problem *problem)
+{
+    p2p_status st;
+
+    *own = (p2p_training){ .value = NAN };
+    if (given != NULL && (st = p2pi_sized_read("p2p_training", given, P2PI_SIZE_WITH(p2p_training, rounds), own,
+                                               sizeof *own)) != P2P_OK)
+        return st;
+    if (problem != NULL && own->problem == NULL)
+        own->problem = p2p_problem_spec(problem);
+    if (problem != NULL && own->nodes == 0)
+        own->nodes = problem->nodes;
+    for (size_t i = 0; i < own->absence_count; i++)
+        if (own->absences[i].rank >= own->nodes)
+            return p2p_fail(P2P_EINVAL, "training: absence of node %u: expected a rank below %zu",
+                            (unsigned)own->absences[i].rank, own->nodes);
+    return P2P_OK;
+}
+
+static p2p_status
+take_solution(p2p_model *self, const p2p_problem *problem, const double *x, const p2p_training *training)
+{
+    const int predicts = problem != NULL && problem->vt != NULL && problem->vt->describe != NULL;
+    const p2p_data *data = problem != NULL ? problem->data : NULL;
+    const p2p_status st = predicts ? problem->vt->describe(problem, x, &self->predictor) : P2P_OK;
+
+    if (st != P2P_OK)
+        return st;
+    if (predicts)
+        p2pi_predictor_unscale(&self->predictor, p2p_data_schema(data));
+    if ((self->document = p2pi_model_encode(&self->predictor, data, training)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for the model");
+    return predicts ? p2pi_model_decode(self) : P2P_OK;
+}
+
+p2p_status
+p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x, const p2p_training *given)
+{
+    p2p_training training;
+    p2p_status st;
+
+    if ((st = allocate(out)) == P2P_OK && (st = take_training(&training, given, problem)) == P2P_OK)
+        st = take_solution(*out, problem, x, &training);
+    return finish(out, st);
+}
+
+/* ---- files */
+
+static p2p_status
+take_file(p2p_model *self, const char *path)
+{
+    p2p_status st = p2pi_json_read(&self->document, path);
+
+    if (st != P2P_OK)
+        return st;
+    if ((st = p2pi_model_decode(self)) == P2P_OK)
+        st = p2pi_model_decode_arrays(self, path);
+    return st == P2P_OK ? st : p2pi_fail_context(st, "%s", path);
+}
+
+p2p_status
+p2p_model_read(p2p_model **out, const char *path)
+{
+    const p2p_status st = allocate(out);
+
+    return finish(out, st == P2P_OK ? take_file(*out, path) : st);
+}
+
+/* npz: the file of the arrays; NULL: it was not written. A name that is no UTF-8 cannot be stored. */
+static p2p_status
+write_document(const p2p_model *self, const char *path, const char *npz)
+{
+    const char *slash = npz != NULL ? strrchr(npz, '/') : NULL;
+    json_t *copy = json_copy(self->document);
+    p2p_status st;
+
+    if (json_object_set_new(copy, "layers", npz != NULL ? json_string(slash != NULL ? slash + 1 : npz) : json_null()))
+        st = p2p_fail(P2P_EIO, "%s: cannot be written: no memory, or the name is not UTF-8", path);
+    else
+        st = p2pi_json_write(copy, path);
+    json_decref(copy);
+    return st;
+}
+
+/* If one of the two files fails, the other must not be combined with a file of an earlier run. */
+p2p_status
+p2p_model_write(const p2p_model *self, const char *path)
+{
+    const size_t stem = p2pi_file_stem(path, ".json");
+    char npz[4104];
+    p2p_status arrays, st;
+
+    if (json_object_get(self->document, "layers") == NULL)
+        return p2pi_json_write(self->document, path);
+    snprintf(npz, sizeof npz, "%.*s.npz", (int)(stem > 0 ? stem : strlen(path)), path);
+    arrays = p2pi_predictor_write(&self->predictor, npz);
+    st = write_document(self, path, arrays == P2P_OK ? npz : NULL);
+    if (st != P2P_OK && arrays == P2P_OK)
+        unlink(path);
+    return st != P2P_OK ? st : arrays;
+}

@@ -1,0 +1,221 @@
+#include "model/model_encode.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A larger linear model without names goes into the .npz file, like a network. */
+enum { UNNAMED_MAX = 100000 };
+
+static const char *const kinds[] = { P2PI_MODEL_KINDS }, *const scales[] = { P2PI_MODEL_SCALES },
+                         *const missing[] = { P2PI_MODEL_MISSING };
+
+/* JSON has no NaN and no infinity. */
+static json_t *
+number_json(double value)
+{
+    return isfinite(value) ? json_real(value) : json_null();
+}
+
+/* A string, or null for NULL. If the text is not UTF-8, '?' replaces all bytes above 127. */
+static json_t *
+text_json(const char *text)
+{
+    json_t *value = text != NULL ? json_string(text) : json_null();
+    char *ascii;
+
+    if (value != NULL || text == NULL || (ascii = strdup(text)) == NULL)
+        return value;
+    for (char *c = ascii; *c != '\0'; c++)
+        *c = (unsigned char)*c > 127 ? '?' : *c;
+    value = json_string(ascii);
+    free(ascii);
+    return value;
+}
+
+/* ---- columns and classes */
+
+static json_t *
+column_json(const p2p_column *column)
+{
+    json_t *levels;
+
+    if (column->level_count == 0)
+        return json_pack("{s:o, s:o, s:o, s:o}", "name", text_json(column->name), "mean", number_json(column->mean),
+                         "offset", number_json(column->offset), "spread", number_json(column->spread));
+    levels = json_array();
+    for (size_t i = 0; i < column->level_count; i++)
+        json_array_append_new(levels, text_json(column->levels[i]));
+    return json_pack("{s:o, s:o}", "name", text_json(column->name), "levels", levels);
+}
+
+static json_t *
+schema_json(const p2p_schema *schema)
+{
+    json_t *columns = json_array();
+
+    for (size_t c = 0; c < schema->column_count; c++)
+        json_array_append_new(columns, column_json(&schema->columns[c]));
+    return json_pack("{s:s, s:s, s:I, s:o}", "scale", scales[schema->scale], "missing", missing[schema->missing],
+                     "feature_count", (json_int_t)schema->features, "columns", columns);
+}
+
+/* With the option classes, a model can have more classes than the label has levels. */
+static json_t *
+class_json(const p2p_column *label, double value)
+{
+    if (label->level_count == 0)
+        return json_integer((json_int_t)value);
+    if (value >= 0 && value < (double)label->level_count)
+        return text_json(label->levels[(size_t)value]);
+    return json_sprintf("class %.0f", value);
+}
+
+static json_t *
+label_json(const p2pi_predictor *model, const p2p_column *label)
+{
+    json_t *classes = model->classes > 0 ? json_array() : json_null();
+
+    for (size_t c = 0; c < model->classes; c++)
+        json_array_append_new(classes, class_json(label, model->first_label + (double)c * model->label_step));
+    return json_pack("{s:o, s:o, s:b}", "label", text_json(label->name), "classes", classes, "logits", model->logits);
+}
+
+/* ---- coefficients */
+
+/* A column of the array: a number, or a list with a number for each class. */
+static json_t *
+coefficient_json(const p2p_array *a, size_t column)
+{
+    const double *entries = a->data;
+    json_t *list;
+
+    if (a->rows == 1)
+        return number_json(entries[column]);
+    list = json_array();
+    for (size_t k = 0; k < a->rows; k++)
+        json_array_append_new(list, number_json(entries[k * a->cols + column]));
+    return list;
+}
+
+/* "age", "smoker=yes", or "x3" for a column without a name. */
+static json_t *
+feature_name(const p2p_column *column, size_t index, size_t level)
+{
+    const int text = column->level_count > 0;
+    char number[32];
+
+    snprintf(number, sizeof number, "x%zu", index + 1);
+    return json_sprintf("%s%s%s", column->name != NULL ? column->name : number, text ? "=" : "",
+                        text ? column->levels[level] : "");
+}
+
+/* A name that is already taken gets the number of its feature. */
+static void
+add_coefficient(json_t *names, json_t *values, json_t *name, const p2p_array *w)
+{
+    const size_t feature = json_array_size(names);
+
+    while (json_object_get(values, json_string_value(name)) != NULL) {
+        json_t *longer = json_sprintf("%s#%zu", json_string_value(name), feature + 1);
+
+        json_decref(name);
+        name = longer;
+    }
+    json_object_set_new(values, json_string_value(name), coefficient_json(w, feature));
+    json_array_append_new(names, name);
+}
+
+static json_t *
+coefficients_json(const p2pi_predictor *model, const p2p_schema *schema)
+{
+    static const p2p_column unnamed;
+    json_t *names = json_array(), *values = json_object();
+
+    for (size_t c = 0; c < (schema->column_count > 0 ? schema->column_count : schema->features); c++) {
+        const p2p_column *column = schema->column_count > 0 ? &schema->columns[c] : &unnamed;
+
+        for (size_t level = 0; level == 0 || level < column->level_count; level++)
+            add_coefficient(names, values, feature_name(column, c, level), &model->arrays[0]);
+    }
+    return json_pack("{s:o, s:o, s:o}", "coefficients", values, "intercept", coefficient_json(&model->arrays[1], 0),
+                     "features", names);
+}
+
+/* ---- the run */
+
+static json_t *
+site_json(const p2p_training *t, const p2p_schema *schema, size_t rank)
+{
+    const int listed = schema != NULL && rank < schema->site_count;
+    const size_t rows = listed ? schema->site_rows[rank] : 0;
+    const char *name =
+        listed && schema->site_names != NULL ? schema->site_names[rank] : p2p_swarm_endpoint(t->swarm, rank);
+
+    return json_pack("{s:I, s:o, s:o, s:b}", "rank", (json_int_t)rank, "name", text_json(name), "rows",
+                     rows > 0 ? json_integer((json_int_t)rows) : json_null(), "contributed", 1);
+}
+
+static json_t *
+sites_json(const p2p_training *t, const p2p_schema *schema)
+{
+    json_t *sites = json_array(), *failed = json_array(), *unconfirmed = json_array();
+
+    for (size_t rank = 0; rank < t->nodes; rank++)
+        json_array_append_new(sites, site_json(t, schema, rank));
+    for (size_t i = 0; i < t->absence_count; i++) {
+        const p2p_absence *a = &t->absences[i];
+        const int rejoined = a->until != P2P_STILL_ABSENT;
+
+        json_object_set_new(json_array_get(sites, a->rank), "contributed", json_boolean(rejoined));
+        json_array_append_new(failed, json_pack("{s:I, s:I, s:o}", "rank", (json_int_t)a->rank, "from_round",
+                                                (json_int_t)a->from, "until_round",
+                                                rejoined ? json_integer(a->until) : json_null()));
+    }
+    for (size_t i = 0; i < t->unconfirmed_count; i++)
+        json_array_append_new(unconfirmed, json_integer(t->unconfirmed[i]));
+    return json_pack("{s:o, s:o, s:o}", "sites", sites, "failed_sites", failed, "unconfirmed_sites", unconfirmed);
+}
+
+static json_t *
+end_json(const p2p_training *t)
+{
+    json_t *reached =
+        t->reached == P2P_TOLERANCE_NONE ? json_null() : json_boolean(t->reached == P2P_TOLERANCE_REACHED);
+
+    return json_pack("{s:o, s:b, s:o, s:o, s:I}", "f", number_json(t->value), "f_is_estimate", t->value_is_estimate,
+                     "tolerance", number_json(t->tolerance), "reached", reached, "rounds", (json_int_t)t->rounds);
+}
+
+/* ---- the document */
+
+static int
+needs_npz(const p2pi_predictor *model, const p2p_schema *schema)
+{
+    return model->kind != P2P_MODEL_LINEAR ||
+           (schema->column_count == 0 && model->arrays[0].rows * model->arrays[0].cols > UNNAMED_MAX);
+}
+
+json_t *
+p2pi_model_encode(const p2pi_predictor *model, const p2p_data *data, const p2p_training *training)
+{
+    const p2p_schema *schema = data != NULL ? p2p_data_schema(data) : NULL;
+    json_t *all =
+        json_pack("{s:s, s:o, s:o, s:s}", "format", P2PI_MODEL_FORMAT, "problem", text_json(training->problem),
+                  "data", text_json(data != NULL ? training->data : NULL), "kind", kinds[model->kind]);
+    int failed = 0;
+
+    if (model->kind != P2P_MODEL_NONE) {
+        failed |= json_object_update_new(all, label_json(model, &schema->label));
+        failed |= needs_npz(model, schema) ? json_object_set_new(all, "layers", json_null())
+                                           : json_object_update_new(all, coefficients_json(model, schema));
+        failed |= json_object_update_new(all, schema_json(schema));
+    }
+    failed |= json_object_update_new(all, sites_json(training, schema));
+    failed |= json_object_update_new(all, end_json(training));
+    if (!failed)
+        return all;
+    json_decref(all);
+    return NULL;
+}

@@ -1,0 +1,15 @@
+/* The scores of a model. */
+#ifndef P2PI_MODEL_SCORES_H
+#define P2PI_MODEL_SCORES_H
+
+#include "problem/predictor.h"
+
+/**
+ * Compute the scores of all rows of a data set that is not scaled.
+ *
+ * @param scores set to a matrix of doubles with a row for each row of the data. Clear it also after an error.
+ * @return P2P_OK; P2P_EINVAL: the arrays do not fit each other, the classes or the data; P2P_ENOMEM.
+ */
+p2p_status p2pi_predictor_scores(const p2pi_predictor *self, const p2p_data *data, p2p_array *scores);
+
+#endif

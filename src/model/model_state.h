@@ -1,0 +1,26 @@
+/* The members of p2p_model, and the words of its file. */
+#ifndef P2PI_MODEL_STATE_H
+#define P2PI_MODEL_STATE_H
+
+#include "base/arena.h"
+#include "problem/predictor.h"
+
+#include <jansson.h>
+
+#define P2PI_MODEL_FORMAT "p2popt model 1"
+/* The words for p2p_model_kind, p2p_scale and p2p_missing. */
+#define P2PI_MODEL_KINDS "none", "linear", "relu", "tanh", "rvfl"
+#define P2PI_MODEL_SCALES "none", "standard", "range"
+#define P2PI_MODEL_MISSING "error", "mean", "drop"
+
+/* A new model also gets its description from its document, so it predicts like one that was written and read. */
+struct p2p_model {
+    json_t *document;  /* model.json. It owns all texts */
+    p2pi_arena *arena; /* holds the lists of the schema and of the info */
+    p2pi_predictor predictor;
+    p2p_schema schema;
+    p2p_model_info info;
+    const char *data_spec; /* of the training; NULL: unknown */
+};
+
+#endif
