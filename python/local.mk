@@ -1,13 +1,14 @@
 # The Python package. Only the module with the declarations is generated.
 python_modules = \
 	%D%/p2popt/__init__.py \
+	%D%/p2popt/_data.py \
 	%D%/p2popt/_library.py \
-	%D%/p2popt/_objective.py \
 	%D%/p2popt/_swarm_run.py \
 	%D%/p2popt/_units.py \
 	%D%/p2popt/aggregator.py \
 	%D%/p2popt/compressor.py \
 	%D%/p2popt/errors.py \
+	%D%/p2popt/model.py \
 	%D%/p2popt/node.py \
 	%D%/p2popt/py.typed \
 	%D%/p2popt/results.py \

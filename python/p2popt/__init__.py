@@ -8,6 +8,7 @@ from ._library import __version__
 from .aggregator import Aggregator, aggregate
 from .compressor import Compressor, compress
 from .errors import Diverged, Error, InvalidArgument, NotSupported, ProtocolError, Refused, RunEnded, Timeout
+from .model import Model, load_model
 from .node import Node, Report
 from .results import plot, read_run
 from .simulation import Simulation, simulate
@@ -21,6 +22,7 @@ __all__ = [
     "Diverged",
     "Error",
     "InvalidArgument",
+    "Model",
     "Node",
     "NotSupported",
     "ProtocolError",
@@ -36,6 +38,7 @@ __all__ = [
     "__version__",
     "aggregate",
     "compress",
+    "load_model",
     "plot",
     "read_run",
     "simulate",

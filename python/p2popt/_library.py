@@ -30,9 +30,9 @@ _TYPES = {np.dtype(np.float32): lib.P2P_F32, np.dtype(np.float64): lib.P2P_F64}
 _DTYPES = {number: dtype for dtype, number in _TYPES.items()}
 
 
-def text(pointer: Any) -> str:
+def text(string: Any) -> str:
     """Copy a C string. NULL becomes ""."""
-    return ffi.string(pointer).decode(errors="replace") if pointer else ""
+    return ffi.string(string).decode(errors="replace") if string else ""
 
 
 def sized(struct: str, **members: Any) -> Any:
@@ -55,6 +55,11 @@ def reals(values: Any, dtype: Any = None) -> np.ndarray:
     if dtype is None:
         dtype = np.float32 if array.dtype == np.float32 else np.float64
     return np.asarray(array, dtype, order="C")
+
+
+def pointer(kind: str, values: Any, dtype: Any = np.float64) -> Any:
+    """Return a C array of this kind. It borrows the values if they have the right type and order."""
+    return ffi.from_buffer(kind + "[]", reals(values, dtype))
 
 
 def vector(array: np.ndarray, writable: bool = False) -> tuple:

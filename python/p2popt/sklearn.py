@@ -71,7 +71,7 @@ class _LinearModel(BaseEstimator):
             message = f"tol={self.tol} is not proven after {fit.rounds} rounds: scale the features, or raise max_iter"
             warnings.warn(message, ConvergenceWarning, stacklevel=3)
         self.n_iter_, self.bits_ = fit.rounds, fit.bits
-        W, b = fit.arrays
+        W, b = fit.model.arrays
         return W, b if mean is None else b - W @ mean
 
     def _scores(self, X: ArrayLike) -> np.ndarray:

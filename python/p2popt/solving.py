@@ -10,10 +10,11 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from . import _units, results
-from ._library import ffi, lib, sized, text
-from ._objective import Objective
+from ._data import data_set
+from ._library import ffi, lib, pointer, sized, text
 from ._swarm_run import SwarmRun
-from .errors import InvalidArgument, check
+from .errors import InvalidArgument, check, new
+from .model import Model
 from .swarm import Swarm
 from .topology import Topology
 
@@ -29,11 +30,40 @@ class ToleranceWarning(RuntimeWarning):
     """A run has ended without a proof that it has met its tolerance."""
 
 
-def _choose(swarm: Swarm, objective: Objective, given: Iterable[str], transport: str) -> None:
+def _objective_of(X: ArrayLike, y: ArrayLike, swarm: Swarm, is_byzantine: Any) -> Any:
+    """Return the p2p_objective of the honest nodes."""
+    arguments = swarm["problem"].encode(), data_set(X, np.asarray(y)), swarm["shard"].encode(), len(swarm)
+    objective = new("p2p_objective", lib.p2p_objective_new, *arguments, int(swarm["seed"]))
+    for rank in range(len(swarm)):
+        if is_byzantine[rank]:
+            lib.p2p_objective_exclude(objective, rank)
+    return objective
+
+
+def _first_problem(objective: Any) -> Any:
+    return lib.p2p_objective_problems(objective, ffi.NULL)[0]
+
+
+def _minimum(objective: Any) -> float:
+    """Return f* by the solver of the library, or NaN. Its callback lets Python handle Ctrl-C."""
+    errors: list[BaseException] = []
+    keep = {"error": lib.P2P_EUSER, "onerror": lambda _class, error, _traceback: errors.append(error)}
+    on_progress = ffi.callback("p2p_status(void *, uint32_t, double)", lambda *_: lib.P2P_OK, **keep)
+    x, result = ffi.new("double[]", lib.p2p_objective_dim(objective)), sized("p2p_solver_result")
+    status = lib.p2p_objective_solve(objective, sized("p2p_solver_config", on_progress=on_progress), x, result)
+    if errors:
+        raise errors[0]
+    if status in (lib.P2P_ENOTSUP, lib.P2P_EDIVERGED):
+        return math.nan
+    check(status)
+    return result.value
+
+
+def _choose(swarm: Swarm, objective: Any, given: Iterable[str], transport: str) -> None:
     """Set the method, and other keys that are not given, by the rules of the library."""
     keys = [ffi.new("char[]", key.encode()) for key in ("rounds", *given)]
     borrowed = {"given": ffi.new("char *[]", [*keys, ffi.NULL]), "transport": ffi.new("char[]", transport.encode())}
-    choice = sized("p2p_choice", nodes=len(swarm), problem=objective.problems[0], **borrowed)
+    choice = sized("p2p_choice", nodes=len(swarm), problem=_first_problem(objective), **borrowed)
     check(lib.p2p_swarm_choose(swarm.handle, choice))
     _logger.info("auto chooses %s", text(choice.reason))
 
@@ -52,12 +82,14 @@ class Result:
         method: the method with the parameters that it has chosen.
     """
 
-    def __init__(self, run: SwarmRun, objective: Objective, swarm: Swarm) -> None:
+    def __init__(self, run: SwarmRun, objective: Any, swarm: Swarm) -> None:
         last = run.rows[-1]
         self.x, self.end, self.method = run.x, run.end, run.parameters
         self.value, self.residual, self.seconds = last["value"], last["residual"], last["seconds"]
         self.rounds, self.bits = last["round"], last["bits_per_node"]
-        self._rows, self._objective = run.rows, objective
+        self._rows, self._absences, self._objective = run.rows, run.absences, objective
+        self._tolerance = float(swarm["tolerance"])
+        self._problem = swarm["problem"]
         self._label = f"{swarm['method']}, {swarm['compressor']}"
 
     def __repr__(self) -> str:
@@ -66,29 +98,29 @@ class Result:
 
     @functools.cached_property
     def optimum(self) -> float:
-        """f*. The first use runs an exact method. NaN: that run proves no error below 1e-13 max(1, f)."""
-        objective, tolerance = self._objective, 1e-13 * max(1, min(abs(row["value"]) for row in self._rows))
-        if objective.flags & (lib.P2P_PROBLEM_NETWORK | lib.P2P_PROBLEM_GAME):
-            return math.nan
-        exact: dict[str, Any] = {"topology": "complete", "compressor": "identity"}
-        swarm = Swarm(len(objective.honest), rounds=20000, tolerance=tolerance, report_every=0, **exact)
-        _choose(swarm, objective, exact, "sim")
-        run = SwarmRun(swarm, objective, objective.honest, "sim", None)
-        return run.rows[-1]["value"] if run.end == "tolerance" else math.nan
+        """f*. The first use runs the solver of `p2popt solve`. NaN: it fails, or f is not convex."""
+        unknown = lib.P2P_PROBLEM_NETWORK | lib.P2P_PROBLEM_NONCONVEX | lib.P2P_PROBLEM_GAME
+        flags = lib.p2p_problem_flags(_first_problem(self._objective))
+        return math.nan if flags & unknown else _minimum(self._objective)
 
     @property
     def gap(self) -> float:
         """The suboptimality f(x) - f*; see `optimum`."""
         return self.value - self.optimum
 
-    @property
-    def arrays(self) -> list[np.ndarray]:
-        """The model W1, b1, W2, ... as in p2popt-model(5). A linear model has the shapes (k, d) and (k,)."""
-        return self._objective.arrays(self.x)
-
-    def scores(self, X: ArrayLike) -> np.ndarray:
-        """Return the outputs (n, k) of the model for rows (n, d). Raises InvalidArgument for another d."""
-        return self._objective.scores(self.x, X)
+    @functools.cached_property
+    def model(self) -> Model:
+        """The model at x, which predicts for new rows. `model.save("model.json")` writes its file."""
+        spec = ffi.new("char[]", self._problem.encode())
+        training = sized("p2p_training", value=self.value, tolerance=self._tolerance, rounds=self.rounds)
+        training.problem = spec
+        training.absences, training.absence_count = self._absences, len(self._absences)
+        if self._tolerance > 0:
+            training.reached = lib.P2P_TOLERANCE_REACHED if self.end == "tolerance" else lib.P2P_TOLERANCE_MISSED
+        if np.size(self.x) != (dim := lib.p2p_objective_dim(self._objective)):
+            raise InvalidArgument(f"x has {np.size(self.x)} entries: expected {dim}")
+        problem = _first_problem(self._objective)
+        return Model(new("p2p_model", lib.p2p_model_new, problem, pointer("double", self.x), training))
 
     def frame(self) -> "pandas.DataFrame":
         """Return one row for each report. The columns are fields of run.jsonl; see p2popt-run-files(5)."""
@@ -142,10 +174,13 @@ def solve(
     swarm = Swarm(int(nodes), problem=problem, rounds=1000 if rounds is None else rounds, tolerance=tolerance)
     settings = {key: value for key, value in settings.items() if value != "auto" or key not in _AUTOMATIC}
     swarm = swarm.replace(**settings)
-    objective = Objective(X, y, swarm, byzantine)
+    is_byzantine = ffi.new("unsigned char[]", len(swarm))
+    if byzantine:
+        check(lib.p2p_byzantine_nodes(byzantine.encode(), len(swarm), is_byzantine))
+    objective = _objective_of(X, y, swarm, is_byzantine)
     if "method" not in settings:
         _choose(swarm, objective, settings, transport)
-    result = Result(SwarmRun(swarm, objective, range(nodes), transport, byzantine), objective, swarm)
+    result = Result(SwarmRun(swarm, objective, transport, byzantine, is_byzantine), objective, swarm)
     if tolerance > 0 and result.end != "tolerance":
         bound = "unknown" if math.isnan(result.residual) else f"at most {result.residual:.3g}"
         message = f"f - f* is {bound} after {result.rounds} rounds: the tolerance is {tolerance:g}"

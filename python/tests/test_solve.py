@@ -1,5 +1,6 @@
 """solve, its frames and its plots."""
 
+import json
 import os
 import signal
 import subprocess
@@ -41,7 +42,7 @@ def test_the_solution_is_that_of_the_normal_equations(settings):
     fit = p2popt.solve(X, Y, RIDGE, **settings)
     assert fit.end == "tolerance"
     assert_allclose(fit.x, OPTIMUM, atol=5e-4)
-    assert_allclose(fit.scores(X)[:, 0], X @ fit.x)
+    assert_allclose(fit.model.scores(X)[:, 0], X @ fit.x)
 
 
 def test_sparse_rows_may_be_unsorted_and_repeated():
@@ -86,6 +87,23 @@ def test_the_frame_equals_that_of_the_tool(tmp_path, settings):
     assert_allclose(axes.lines[0].get_xydata(), theirs[["bits_per_node", "gap"]])
 
 
+def test_the_optimum_is_that_of_the_tool_without_strong_convexity(tmp_path):
+    random = np.random.default_rng(1)
+    wide = random.normal(size=(60, 100))
+    y = wide @ random.normal(size=100)
+    np.save(tmp_path / "rows.npy", np.c_[y, wide])
+    command = [os.environ["P2POPT"], "solve", "--nodes=4", "--problem=lasso:lambda=0.01", "--json"]
+    tool = json.loads(subprocess.check_output(command + ["--data=npy:label=first:rows.npy"], cwd=tmp_path))
+    fit = p2popt.solve(wide, y, "lasso:lambda=0.01", nodes=4, rounds=50)
+    assert fit.optimum == pytest.approx(tool["value"], rel=1e-12)
+    assert fit.optimum == pytest.approx(0.469052108013, rel=1e-9) and fit.gap > 0
+
+
+@pytest.mark.parametrize("problem", ["mlp", "logistic-nc"])
+def test_a_problem_that_is_not_convex_has_no_known_optimum(problem):
+    assert np.isnan(p2popt.solve(X, Y > 5, problem, 2, rounds=2).optimum)
+
+
 @pytest.mark.filterwarnings("ignore:overflow")
 @pytest.mark.parametrize(
     "arguments, error",
@@ -112,7 +130,7 @@ def test_ctrl_c_ends_an_endless_run(monkeypatch):
         while pending:
             signal.pthread_kill(threading.main_thread().ident, pending.pop())
 
-    monkeypatch.setattr("p2popt._objective.Objective.__call__", interrupt)
+    monkeypatch.setattr("p2popt._swarm_run.SwarmRun._add_row", interrupt)
     previous = signal.signal(signal.SIGINT, signal.default_int_handler)
     with pytest.raises(KeyboardInterrupt):
         p2popt.solve(X, Y, RIDGE, 2, method="cold", rounds=4 * 10**9)

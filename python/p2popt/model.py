@@ -1,0 +1,159 @@
+"""Trained models, and their file model.json; see p2popt-model(5)."""
+
+import itertools
+import logging
+import math
+import os
+import tempfile
+from typing import Any
+
+import numpy as np
+
+from ._data import data_set
+from ._library import ffi, lib, text
+from .errors import InvalidArgument, NotSupported, check, new
+
+_KINDS = {getattr(lib, f"P2P_MODEL_{kind.upper()}"): kind for kind in ("none", "linear", "relu", "tanh", "rvfl")}
+_logger = logging.getLogger("p2popt")
+
+
+def _copy(entries: Any, *shape: int, dtype: Any = np.float64) -> np.ndarray:
+    size = math.prod(shape) * np.dtype(dtype).itemsize
+    return np.frombuffer(ffi.buffer(entries, size), dtype).reshape(shape).copy()
+
+
+def _texts(pointers: Any, count: int) -> list[str]:
+    return [text(pointers[i]) for i in range(count)]
+
+
+def _classes(schema: Any) -> np.ndarray | None:
+    if schema.label.level_count > 0:
+        return np.array(_texts(schema.label.levels, schema.label.level_count))
+    labels = [schema.classes[i] for i in range(schema.class_count)]
+    return np.array([int(label) if label.is_integer() else label for label in labels]) if labels else None
+
+
+class Model:
+    """A model of `load_model`, or of `Result.model`. It gives the numbers of `p2popt predict`.
+
+    The argument `rows` of a method is one of these, in the units of the training data:
+
+        a path          a file as for p2popt-predict(1), such as "new.csv".
+        a DataFrame     columns are found by their names, and other columns are ignored.
+        an array (n, d) the d columns of the training table in their order, without the label. It may hold texts.
+        a sparse matrix the features, with one column for each level of a text column.
+
+    The methods raise InvalidArgument if a column is missing or a value is invalid, and OSError for a file. Notices
+    about a file or a frame, such as an unknown level, go to the logger "p2popt".
+
+    Attributes:
+        kind: "linear", "relu", "tanh", "rvfl", or "none" if the problem predicts nothing.
+        columns: names of the columns without the label. None: the training data had no names.
+        label: name of the label column, or None.
+        classes: the labels of a classifier, numbers or texts. None: a regression.
+    """
+
+    def __init__(self, handle: Any) -> None:
+        self._handle, self._info = handle, lib.p2p_model_describe(handle)
+        schema = self._info.schema
+        named = schema.column_count > 0 and schema.columns[0].name
+        self.kind, self.classes = _KINDS[self._info.kind], _classes(schema)
+        self.label = text(schema.label.name) or None
+        self.columns = [text(schema.columns[i].name) for i in range(schema.column_count)] if named else None
+
+    def __repr__(self) -> str:
+        task = "regression" if self.classes is None else f"{len(self.classes)} classes"
+        return f"<Model: {self.kind}, {self._info.schema.features} features, {task}>"
+
+    @property
+    def arrays(self) -> list[np.ndarray]:
+        """W1, b1, W2, ... as in p2popt-model(5). A linear model with k scores has the shapes (k, d) and (k,)."""
+        arrays = (self._info.arrays[i] for i in range(self._info.array_count))
+        return [_copy(array.data, *(array.rows, array.cols)[: array.axes]) for array in arrays]
+
+    @property
+    def coefficients(self) -> dict[str, Any]:
+        """The coefficient of each feature, such as "age" or "smoker=yes". With k > 1 scores, its shape is (k,)."""
+        W, names = self._linear()[0], self._info.feature_names
+        names = _texts(names, W.shape[1]) if names else [f"x{i + 1}" for i in range(W.shape[1])]
+        return dict(zip(names, W[0].tolist() if len(W) == 1 else W.T))
+
+    @property
+    def intercept(self) -> float | np.ndarray:
+        """The constant of a linear model, with the shape of a coefficient."""
+        b = self._linear()[1]
+        return b.item() if len(b) == 1 else b
+
+    def predict(self, rows: Any) -> np.ndarray:
+        """Return the class of each row, or the value of a regression, with shape (n,)."""
+        result = self._apply(rows)
+        if self.classes is None:
+            return _copy(result.scores, result.rows)
+        return self.classes[_copy(result.classes, result.rows, dtype=np.uintp)]
+
+    def predict_proba(self, rows: Any) -> np.ndarray:
+        """Return the probabilities (n, k), in the order of `classes`. Raises NotSupported if the model has none."""
+        result = self._apply(rows)
+        if self.classes is None or not result.probabilities:
+            raise NotSupported("the model has no probabilities: expected a classifier whose scores are logits")
+        return _copy(result.probabilities, result.rows, len(self.classes))
+
+    def scores(self, rows: Any) -> np.ndarray:
+        """Return the outputs (n, k) of the last layer. A regression has one, and so may two classes."""
+        result = self._apply(rows)
+        return _copy(result.scores, result.rows, result.score_count)
+
+    def save(self, path: str | os.PathLike) -> None:
+        """Write NAME.json, and NAME.npz for a network. Raises OSError."""
+        check(lib.p2p_model_write(self._handle, os.fsencode(path)))
+
+    def _linear(self) -> list[np.ndarray]:
+        if self.kind != "linear":
+            raise NotSupported(f"a model of the kind {self.kind} has no coefficients: use its arrays")
+        return self.arrays
+
+    def _apply(self, rows: Any) -> Any:
+        return new("p2p_prediction", lambda out: lib.p2p_model_predict(self._handle, self._data(rows), out))
+
+    def _data(self, rows: Any) -> Any:
+        """Tables pass through a file, so that the one reader of the library treats levels and missing values."""
+        if isinstance(rows, (str, os.PathLike)):
+            return _log_notices(self._read(rows))
+        if hasattr(rows, "tocsr") or self._info.schema.column_count == 0:
+            return data_set(rows)
+        with tempfile.TemporaryDirectory() as folder:
+            path = os.path.join(folder, "rows")
+            if self.columns is not None and hasattr(rows, "to_csv"):
+                rows.to_csv(path, index=False)
+                return _log_notices(self._read(f"csv:header=yes,delimiter=comma,decimal=point:{path}"))
+            np.save(path, self._table(rows))
+            return self._read(f"npy:{path}.npy")
+
+    def _table(self, rows: Any) -> np.ndarray:
+        table, width = np.asarray(rows), self._info.schema.column_count
+        if table.ndim != 2 or table.shape[1] != width:
+            raise InvalidArgument(f"rows of shape {table.shape}: expected (n, {width})")
+        return np.where(np.equal(table, None), "", table).astype(str) if table.dtype == object else table
+
+    def _read(self, path: str | os.PathLike) -> Any:
+        return new("p2p_data", lambda out: lib.p2p_model_read_rows(self._handle, os.fsencode(path), out))
+
+
+def _log_notices(data: Any) -> Any:
+    for notice in itertools.takewhile(bool, (lib.p2p_data_guess(data, i) for i in itertools.count())):
+        _logger.warning("%s", text(notice))
+    return data
+
+
+def load_model(path: str | os.PathLike) -> Model:
+    """Read a model.json, or the one in the folder of `--output`.
+
+        classes = load_model("out/model.json").predict("new.csv")
+
+    Raises:
+        OSError: a file cannot be read.
+        InvalidArgument: a file is invalid.
+        NotSupported: the problem of the model predicts nothing.
+    """
+    file = os.path.join(path, "model.json") if os.path.isdir(path) else path
+    return Model(new("p2p_model", lib.p2p_model_read, os.fsencode(file)))
