@@ -1,7 +1,6 @@
 /*
- * Neighbours may be a round apart, so nodes at a distance may be many: rounds that some nodes have reported and
- * others not are kept open, in ascending order, each with the iterates that are in. A round that every node still
- * in the run has reported is measured and closed.
+ * Neighbours may be one round apart, so distant nodes may be many rounds apart. A round stays open until all running
+ * nodes have reported it. The monitor then measures and closes it. The open rounds form a list in ascending order.
  */
 #include "base/sized.h"
 #include "sim/iterates.h"

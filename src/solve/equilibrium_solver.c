@@ -5,11 +5,13 @@
  */
 #include "solve/equilibrium_solver.h"
 
+#include "solve/double_vectors.h"
+
 #include <lapacke.h>
 #include <math.h>
 #include <stdlib.h>
 
-enum { NEWTON_MOST = 4096, NEWTON_STEPS = 100, STEPS_MAX = 400000, LOOK = 100 };
+enum { NEWTON_MOST = 4096, NEWTON_STEPS = 100, STEPS_MAX = 400000, CHECK_EVERY = 100 };
 
 typedef struct {
     const p2pi_mean_problem *mean;
@@ -32,17 +34,17 @@ newton_step(const search *s)
     const lapack_int d = (lapack_int)s->dim;
     p2p_status st;
 
-    p2p_vec_zero(p2pi_doubles(all, s->jacobian));
+    p2p_vec_zero(vec(all, s->jacobian));
     for (size_t i = 0; i < s->mean->count; i++) {
-        if ((st = p2p_problem_hessian(s->mean->parts[i], p2pi_doubles_view(s->dim, s->x), s->part)) != P2P_OK)
+        if ((st = p2p_problem_hessian(s->mean->parts[i], view(s->dim, s->x), s->part)) != P2P_OK)
             return st;
-        p2p_vec_axpy(p2pi_doubles(all, s->jacobian), 1 / (double)s->mean->count, p2pi_doubles_view(all, s->part));
+        p2p_vec_axpy(vec(all, s->jacobian), 1 / (double)s->mean->count, view(all, s->part));
     }
-    p2p_vec_copy(p2pi_doubles(s->dim, s->next), p2pi_doubles_view(s->dim, s->f));
+    p2p_vec_copy(vec(s->dim, s->next), view(s->dim, s->f));
     if (LAPACKE_dgesv(LAPACK_ROW_MAJOR, d, 1, s->jacobian, d, s->pivots, s->next, 1) != 0)
         return p2p_fail(P2P_EDIVERGED, "problem \"%s\": the derivative of its operator is singular",
                         p2p_problem_spec(s->mean->parts[0]));
-    p2p_vec_sub(p2pi_doubles(s->dim, s->next), p2pi_doubles_view(s->dim, s->x), p2pi_doubles_view(s->dim, s->next));
+    p2p_vec_sub(vec(s->dim, s->next), view(s->dim, s->x), view(s->dim, s->next));
     return P2P_OK;
 }
 
@@ -61,7 +63,7 @@ newton(search *s)
             return st;
         if (!(residual < s->residual))
             break;
-        p2p_vec_copy(p2pi_doubles(s->dim, s->x), p2pi_doubles_view(s->dim, s->next));
+        p2p_vec_copy(vec(s->dim, s->x), view(s->dim, s->next));
         s->residual = residual;
     }
     return P2P_OK;
@@ -119,9 +121,8 @@ forward(const search *s, double step, const double *at, double *z)
 
     if (st != P2P_OK)
         return st;
-    p2p_vec_combine(p2pi_doubles(s->dim, z), 1, p2pi_doubles_view(s->dim, s->x), -step,
-                    p2pi_doubles_view(s->dim, s->f));
-    return p2p_problem_prox(s->mean->parts[0], step, p2pi_doubles(s->dim, z));
+    p2p_vec_combine(vec(s->dim, z), 1, view(s->dim, s->x), -step, view(s->dim, s->f));
+    return p2p_problem_prox(s->mean->parts[0], step, vec(s->dim, z));
 }
 
 /* Iterate until the residual reaches the rounding error. It is checked every 100 iterations. */
@@ -133,12 +134,12 @@ solve_on_set(search *s)
     p2p_status st;
 
     if ((st = step_of(s, &step)) != P2P_OK ||
-        (st = p2p_problem_prox(s->mean->parts[0], 0, p2pi_doubles(s->dim, s->x))) != P2P_OK)
+        (st = p2p_problem_prox(s->mean->parts[0], 0, vec(s->dim, s->x))) != P2P_OK)
         return st;
     while (rests < 3 && p2pi_solver_continues(s->progress, s->residual, STEPS_MAX)) {
         if ((st = forward(s, step, s->x, s->next)) != P2P_OK || (st = forward(s, step, s->next, s->x)) != P2P_OK)
             return st;
-        if (++s->progress->done % LOOK != 0)
+        if (++s->progress->done % CHECK_EVERY != 0)
             continue;
         if ((st = p2pi_mean_residual(s->mean, s->x, &s->residual, s->f, s->work)) != P2P_OK)
             return st;

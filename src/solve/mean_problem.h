@@ -9,18 +9,6 @@ typedef struct {
     size_t count, dim;
 } p2pi_mean_problem;
 
-static inline p2p_view
-p2pi_doubles_view(size_t dim, const double *x)
-{
-    return (p2p_view){ x, dim, P2P_F64 };
-}
-
-static inline p2p_vec
-p2pi_doubles(size_t dim, double *x)
-{
-    return (p2p_vec){ x, dim, P2P_F64 };
-}
-
 /** The mean value and the mean gradient, without the regulariser. Either may be NULL. Only g needs `work`. */
 p2p_status p2pi_mean_evaluate(const p2pi_mean_problem *self, const double *x, double *value, double *g, double *work);
 

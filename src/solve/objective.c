@@ -1,5 +1,7 @@
 #include "solve/objective_state.h"
 
+#include "solve/double_vectors.h"
+
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -169,7 +171,7 @@ p2p_objective_accuracy(p2p_objective *self, const double *x)
         const double count = (double)p2p_problem_samples(self->mean.parts[i]);
         double accuracy;
 
-        if (p2p_problem_accuracy(self->mean.parts[i], p2pi_doubles_view(self->mean.dim, x), &accuracy) != P2P_OK)
+        if (p2p_problem_accuracy(self->mean.parts[i], view(self->mean.dim, x), &accuracy) != P2P_OK)
             return NAN;
         right += accuracy * count;
         samples += count;
@@ -180,7 +182,7 @@ p2p_objective_accuracy(p2p_objective *self, const double *x)
 void
 p2p_objective_validate(p2p_objective *self, const double *x, double *value, double *accuracy)
 {
-    const p2p_view at = p2pi_doubles_view(self->mean.dim, x);
+    const p2p_view at = view(self->mean.dim, x);
 
     if (self->validation == NULL || p2p_problem_value(self->validation, at, NULL, 0, value) != P2P_OK)
         *value = NAN;
@@ -222,7 +224,7 @@ p2p_objective_optimum(const p2p_objective *self)
 p2p_gap_kind
 p2p_objective_gap_kind(const p2p_objective *self)
 {
-    const p2p_view any = p2pi_doubles_view(self->mean.dim, self->g);
+    const p2p_view any = view(self->mean.dim, self->g);
     double gap;
 
     if (!is_game(self))
@@ -236,7 +238,7 @@ double
 p2pi_objective_gap(p2p_objective *self, const double *x, double value)
 {
     const p2pi_mean_problem *f = &self->mean;
-    const p2p_view at = p2pi_doubles_view(f->dim, x);
+    const p2p_view at = view(f->dim, x);
     double gap;
 
     if (f->count == 0)
@@ -246,11 +248,11 @@ p2pi_objective_gap(p2p_objective *self, const double *x, double value)
         return value - self->optimum;
     case P2P_GAP_DUALITY:
         if (p2pi_mean_evaluate(f, x, NULL, self->g, self->work) != P2P_OK ||
-            p2p_problem_duality_gap(f->parts[0], at, p2pi_doubles_view(f->dim, self->g), &gap) != P2P_OK)
+            p2p_problem_duality_gap(f->parts[0], at, view(f->dim, self->g), &gap) != P2P_OK)
             return NAN;
         return gap;
     case P2P_GAP_DISTANCE:
-        return p2p_vec_distance(at, p2pi_doubles_view(f->dim, self->solution));
+        return p2p_vec_distance(at, view(f->dim, self->solution));
     default:
         return p2pi_mean_residual(f, x, &gap, self->g, self->work) == P2P_OK ? gap : NAN;
     }

@@ -1,16 +1,18 @@
 /*
- * Accelerated proximal gradient steps of 1/L; momentum restarts whenever it points uphill, which makes convergence
- * linear without knowing the strong convexity. They end where the residual stands at rounding.
+ * Accelerated proximal gradient steps of size 1/L. The momentum restarts whenever it points uphill, so convergence is
+ * linear without a known strong convexity. The solver ends when the residual has reached the rounding error.
  *
  * Sources: Beck, Teboulle, SIAM J. Imaging Sciences 2009; O'Donoghue, Candes, "Adaptive restart for accelerated
  * gradient schemes", Foundations of Computational Mathematics 2015, arXiv:1204.3982 (the gradient scheme).
  */
 #include "solve/proximal_solver.h"
 
+#include "solve/double_vectors.h"
+
 #include <math.h>
 #include <stdlib.h>
 
-enum { STEPS_MAX = 400000, LOOK = 50 };
+enum { STEPS_MAX = 400000, CHECK_EVERY = 50 };
 
 typedef struct {
     const p2pi_mean_problem *mean;
@@ -51,17 +53,16 @@ advance(search *s)
 
     if (st != P2P_OK)
         return st;
-    p2p_vec_combine(p2pi_doubles(s->dim, s->next), 1, p2pi_doubles_view(s->dim, s->y), -s->step,
-                    p2pi_doubles_view(s->dim, s->g));
-    if ((st = p2p_problem_prox(s->mean->parts[0], s->step, p2pi_doubles(s->dim, s->next))) != P2P_OK)
+    p2p_vec_combine(vec(s->dim, s->next), 1, view(s->dim, s->y), -s->step, view(s->dim, s->g));
+    if ((st = p2p_problem_prox(s->mean->parts[0], s->step, vec(s->dim, s->next))) != P2P_OK)
         return st;
     for (size_t i = 0; i < s->dim; i++)
         uphill += (s->y[i] - s->next[i]) * (s->next[i] - s->x[i]);
     if (uphill > 0)
         s->momentum = grown = 1;
-    p2p_vec_combine(p2pi_doubles(s->dim, s->y), 1 + (s->momentum - 1) / grown, p2pi_doubles_view(s->dim, s->next),
-                    -(s->momentum - 1) / grown, p2pi_doubles_view(s->dim, s->x));
-    p2p_vec_copy(p2pi_doubles(s->dim, s->x), p2pi_doubles_view(s->dim, s->next));
+    p2p_vec_combine(vec(s->dim, s->y), 1 + (s->momentum - 1) / grown, view(s->dim, s->next),
+                    -(s->momentum - 1) / grown, view(s->dim, s->x));
+    p2p_vec_copy(vec(s->dim, s->x), view(s->dim, s->next));
     s->momentum = grown;
     return P2P_OK;
 }
@@ -74,16 +75,16 @@ run(search *s)
     p2p_status st;
 
     if ((st = choose_step(s)) != P2P_OK ||
-        (st = p2p_problem_prox(s->mean->parts[0], 0, p2pi_doubles(s->dim, s->x))) != P2P_OK ||
+        (st = p2p_problem_prox(s->mean->parts[0], 0, vec(s->dim, s->x))) != P2P_OK ||
         (st = p2pi_mean_residual(s->mean, s->x, &start, s->g, s->work)) != P2P_OK)
         return st;
     residual = start;
     s->momentum = 1;
-    p2p_vec_copy(p2pi_doubles(s->dim, s->y), p2pi_doubles_view(s->dim, s->x));
+    p2p_vec_copy(vec(s->dim, s->y), view(s->dim, s->x));
     while (rests < 5 && p2pi_solver_continues(s->progress, residual, STEPS_MAX) && !isnan(residual)) {
         if ((st = advance(s)) != P2P_OK)
             return st;
-        if (++s->progress->done % LOOK != 0)
+        if (++s->progress->done % CHECK_EVERY != 0)
             continue;
         if ((st = p2pi_mean_residual(s->mean, s->x, &residual, s->g, s->work)) != P2P_OK)
             return st;

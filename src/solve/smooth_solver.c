@@ -7,6 +7,8 @@
  */
 #include "solve/smooth_solver.h"
 
+#include "solve/double_vectors.h"
+
 #include <float.h>
 #include <lapacke.h>
 #include <math.h>
@@ -34,15 +36,15 @@ mean_hessian(const search *s)
     const size_t all = s->dim * s->dim;
     p2p_status st;
 
-    if ((st = p2p_problem_hessian(s->mean->parts[0], p2pi_doubles_view(s->dim, s->x), s->hessian)) != P2P_OK ||
+    if ((st = p2p_problem_hessian(s->mean->parts[0], view(s->dim, s->x), s->hessian)) != P2P_OK ||
         s->mean->count == 1)
         return st;
     for (size_t i = 1; i < s->mean->count; i++) {
-        if ((st = p2p_problem_hessian(s->mean->parts[i], p2pi_doubles_view(s->dim, s->x), s->hessian_part)) != P2P_OK)
+        if ((st = p2p_problem_hessian(s->mean->parts[i], view(s->dim, s->x), s->hessian_part)) != P2P_OK)
             return st;
-        p2p_vec_axpy(p2pi_doubles(all, s->hessian), 1, p2pi_doubles_view(all, s->hessian_part));
+        p2p_vec_axpy(vec(all, s->hessian), 1, view(all, s->hessian_part));
     }
-    p2p_vec_scale(p2pi_doubles(all, s->hessian), 1 / (double)s->mean->count);
+    p2p_vec_scale(vec(all, s->hessian), 1 / (double)s->mean->count);
     return P2P_OK;
 }
 
@@ -71,7 +73,7 @@ cholesky_step(const search *s)
         if (shift > 0)
             shift *= 10;
         else
-            shift = largest > 0 ? 1e-12 * largest : p2p_vec_norm2(p2pi_doubles_view(s->dim, s->g));
+            shift = largest > 0 ? 1e-12 * largest : p2p_vec_norm2(view(s->dim, s->g));
     }
     return p2p_fail(P2P_EDIVERGED, "no shift makes the Hessian positive definite: the problem has no minimum here");
 }
@@ -83,12 +85,12 @@ mean_product(const search *s, const double *v, double *h)
 {
     p2p_status st;
 
-    p2p_vec_zero(p2pi_doubles(s->dim, h));
+    p2p_vec_zero(vec(s->dim, h));
     for (size_t i = 0; i < s->mean->count; i++) {
-        if ((st = p2p_problem_hvp(s->mean->parts[i], p2pi_doubles_view(s->dim, s->x), p2pi_doubles_view(s->dim, v),
-                                  p2pi_doubles(s->dim, s->work))) != P2P_OK)
+        if ((st = p2p_problem_hvp(s->mean->parts[i], view(s->dim, s->x), view(s->dim, v), vec(s->dim, s->work))) !=
+            P2P_OK)
             return st;
-        p2p_vec_axpy(p2pi_doubles(s->dim, h), 1 / (double)s->mean->count, p2pi_doubles_view(s->dim, s->work));
+        p2p_vec_axpy(vec(s->dim, h), 1 / (double)s->mean->count, view(s->dim, s->work));
     }
     return P2P_OK;
 }
@@ -101,11 +103,11 @@ static p2p_status
 conjugate_step(const search *s)
 {
     const size_t d = s->dim;
-    const double norm = p2p_vec_norm2(p2pi_doubles_view(d, s->g)), goal = norm * fmin(0.1, sqrt(norm));
+    const double norm = p2p_vec_norm2(view(d, s->g)), goal = norm * fmin(0.1, sqrt(norm));
     double rr = norm * norm;
     p2p_status st;
 
-    p2p_vec_zero(p2pi_doubles(d, s->step));
+    p2p_vec_zero(vec(d, s->step));
     for (size_t i = 0; i < d; i++)
         s->residual[i] = s->along[i] = -s->g[i];
     for (size_t k = 0; k < 10 * d && sqrt(rr) > goal; k++) {
@@ -113,17 +115,17 @@ conjugate_step(const search *s)
 
         if ((st = mean_product(s, s->along, s->product)) != P2P_OK)
             return st;
-        curvature = p2p_vec_dot(p2pi_doubles_view(d, s->along), p2pi_doubles_view(d, s->product));
+        curvature = p2p_vec_dot(view(d, s->along), view(d, s->product));
         if (curvature <= 0) {
             if (k == 0)
-                p2p_vec_copy(p2pi_doubles(d, s->step), p2pi_doubles_view(d, s->along));
+                p2p_vec_copy(vec(d, s->step), view(d, s->along));
             return P2P_OK;
         }
         length = rr / curvature;
-        p2p_vec_axpy(p2pi_doubles(d, s->step), length, p2pi_doubles_view(d, s->along));
-        p2p_vec_axpy(p2pi_doubles(d, s->residual), -length, p2pi_doubles_view(d, s->product));
-        rr = p2p_vec_dot(p2pi_doubles_view(d, s->residual), p2pi_doubles_view(d, s->residual));
-        p2p_vec_axpby(p2pi_doubles(d, s->along), 1, p2pi_doubles_view(d, s->residual), rr / before);
+        p2p_vec_axpy(vec(d, s->step), length, view(d, s->along));
+        p2p_vec_axpy(vec(d, s->residual), -length, view(d, s->product));
+        rr = p2p_vec_dot(view(d, s->residual), view(d, s->residual));
+        p2p_vec_axpby(vec(d, s->along), 1, view(d, s->residual), rr / before);
     }
     return P2P_OK;
 }
@@ -135,29 +137,28 @@ static p2p_status
 line_search(search *s, int *moved)
 {
     const size_t d = s->dim;
-    const double slope = p2p_vec_dot(p2pi_doubles_view(d, s->g), p2pi_doubles_view(d, s->step));
-    const double norm = p2p_vec_norm2(p2pi_doubles_view(d, s->g)), rounding = 256 * DBL_EPSILON * fabs(s->value);
+    const double slope = p2p_vec_dot(view(d, s->g), view(d, s->step));
+    const double norm = p2p_vec_norm2(view(d, s->g)), rounding = 256 * DBL_EPSILON * fabs(s->value);
     const double shortest = 1e-40; /* a singular Hessian gives a very long step */
     double length, value;
     p2p_status st;
 
     *moved = 0;
     for (length = 1; length > shortest; length /= 2) {
-        p2p_vec_combine(p2pi_doubles(d, s->next), 1, p2pi_doubles_view(d, s->x), length,
-                        p2pi_doubles_view(d, s->step));
+        p2p_vec_combine(vec(d, s->next), 1, view(d, s->x), length, view(d, s->step));
         if ((st = p2pi_mean_evaluate(s->mean, s->next, &value, s->next_g, s->work)) != P2P_OK)
             return st;
         if (value <= s->value + 1e-4 * length * slope && -slope > rounding)
             break;
-        if (value <= s->value + rounding && p2p_vec_norm2(p2pi_doubles_view(d, s->next_g)) < norm)
+        if (value <= s->value + rounding && p2p_vec_norm2(view(d, s->next_g)) < norm)
             break;
         if (-slope * length <= rounding)
             return P2P_OK;
     }
     if (length <= shortest)
         return P2P_OK;
-    p2p_vec_copy(p2pi_doubles(d, s->x), p2pi_doubles_view(d, s->next));
-    p2p_vec_copy(p2pi_doubles(d, s->g), p2pi_doubles_view(d, s->next_g));
+    p2p_vec_copy(vec(d, s->x), view(d, s->next));
+    p2p_vec_copy(vec(d, s->g), view(d, s->next_g));
     s->value = value;
     *moved = 1;
     return P2P_OK;
@@ -171,7 +172,7 @@ run(search *s)
 
     if ((st = p2pi_mean_evaluate(s->mean, s->x, &s->value, s->g, s->work)) != P2P_OK)
         return st;
-    start = norm = p2p_vec_norm2(p2pi_doubles_view(s->dim, s->g));
+    start = norm = p2p_vec_norm2(view(s->dim, s->g));
     for (; p2pi_solver_continues(s->progress, norm, STEPS_MAX) && !isnan(norm); s->progress->done++) {
         int moved;
 
@@ -182,7 +183,7 @@ run(search *s)
             return st;
         if (!moved)
             break;
-        norm = p2p_vec_norm2(p2pi_doubles_view(s->dim, s->g));
+        norm = p2p_vec_norm2(view(s->dim, s->g));
     }
     if (norm > 1e-8 * fmax(start, 1) && !p2pi_solver_at_limit(s->progress, norm))
         return p2p_fail(P2P_EDIVERGED, "problem \"%s\": no minimum found: the gradient's norm is still %.3g",

@@ -1,5 +1,6 @@
 /* Selects the solver for an objective, and describes its result. */
 #include "base/sized.h"
+#include "solve/double_vectors.h"
 #include "solve/equilibrium_solver.h"
 #include "solve/objective_state.h"
 #include "solve/proximal_solver.h"
@@ -37,7 +38,7 @@ describe(p2p_objective *self, const p2pi_solver_progress *progress, const double
     if ((st = value_at(&self->mean, x, &result.value)) != P2P_OK ||
         (st = p2pi_mean_residual(&self->mean, x, &result.residual, self->g, self->work)) != P2P_OK)
         return st;
-    result.gradient_norm = p2p_vec_norm2(p2pi_doubles_view(self->mean.dim, self->g));
+    result.gradient_norm = p2p_vec_norm2(view(self->mean.dim, self->g));
     if (config->tolerance > 0)
         result.converged = result.residual <= config->tolerance;
     else
