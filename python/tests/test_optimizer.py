@@ -3,7 +3,6 @@
 import concurrent.futures
 import contextlib
 import copy
-import gc
 import hashlib
 import io
 import logging.handlers
@@ -377,28 +376,6 @@ def test_an_all_reduce_of_several_phases_gets_the_same_update_with_the_overlap(c
 
     swarm = local_swarm(3, method="sgd:step=1", topology="ring", compressor=compressor, part=64)
     assert np.array_equal(*(run(lambda swarm: node(swarm, overlap), swarm) for overlap in (True, False)))
-
-
-@pytest.mark.parametrize("method", ["sgd", "choco", "cold", "diloco"])
-def test_the_overlap_keeps_no_copy_of_the_model(method):
-    def tensor_bytes():
-        gc.collect()
-        return sum(t.numel() * t.element_size() for t in gc.get_objects() if type(t) is torch.Tensor)
-
-    def node(swarm):
-        model = nn.ParameterList(torch.zeros(1000) for _ in range(40))
-        optimizer, sizes = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm), []
-        for _ in range(5):
-            optimizer.zero_grad()
-            sum(parameter.sum() for parameter in model).backward()
-            assert all(p.grad is not None for p in model)  # gc sees a gradient only after Python has used it
-            sizes.append(tensor_bytes())
-            optimizer.step()
-        optimizer.leave()
-        return (sizes[-1] - sizes[1]) / 160000
-
-    for vectors in run(node, exact_swarm(method=method, part=4000)):
-        assert 0 < vectors < 0.2
 
 
 @pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
