@@ -83,7 +83,7 @@ static void
 end_while_reading(const node_run *run)
 {
     static const char line[] = "p2popt node: stopped before the first round: there are no results\n";
-    const p2p_report end = { .rank = (size_t)run->rank, .end = P2P_END_STOPPED };
+    const p2p_report end = { .size = sizeof end, .rank = (size_t)run->rank, .end = P2P_END_STOPPED };
     const int told = run->report_fd >= 0 ? report_pipe_report(run->report_fd, &end)
                                          : write(STDERR_FILENO, line, sizeof line - 1) > 0;
 
@@ -408,7 +408,7 @@ print_summary(const node_run *run)
 static void
 report_early_end(const node_run *run)
 {
-    const p2p_report end = { .rank = (size_t)run->rank, .end = p2p_node_end(running) };
+    const p2p_report end = { .size = sizeof end, .rank = (size_t)run->rank, .end = p2p_node_end(running) };
 
     if (run->report_fd >= 0 && run->last.end == P2P_END_NONE)
         report_pipe_report(run->report_fd, &end);
