@@ -16,7 +16,7 @@ typedef struct open_round {
     struct open_round *next;
     uint32_t round;
     size_t count, going; /* nodes that have reported it; those of them that will report further rounds */
-    unsigned char *in;   /* a flag a node */
+    unsigned char *in;   /* a flag for each node */
     p2pi_iterates *iterates;
     p2p_round_figures sums;
 } open_round;
