@@ -38,9 +38,9 @@ end(p2p_end expected)
     for (size_t i = 0; i < c.n; i++) {
         const double excess = excess_of(&c.seen, i, c.n);
 
-        ck_said(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.message[i]);
-        ck_said(&c.seen, c.seen.end[i] == expected, "node %zu ended by %d", i, (int)c.seen.end[i]);
-        ck_said(&c.seen, excess <= goal, "node %zu: f - f* is %g", i, excess);
+        ck_with_log(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.message[i]);
+        ck_with_log(&c.seen, c.seen.end[i] == expected, "node %zu ended by %d", i, (int)c.seen.end[i]);
+        ck_with_log(&c.seen, excess <= goal, "node %zu: f - f* is %g", i, excess);
     }
     crowd_finish(&c);
 }
@@ -87,8 +87,8 @@ START_TEST(a_node_is_killed_many_times)
     }
     crowd_until_whole(&c, 500);
     for (size_t i = 0; i < c.n && at_length; i++)
-        ck_said(&c.seen, i == victim || c.allocated[i] <= held[i] + SLACK, "node %zu has grown from %ld to %ld KiB",
-                i, held[i], c.allocated[i]);
+        ck_with_log(&c.seen, i == victim || c.allocated[i] <= held[i] + SLACK,
+                    "node %zu has grown from %ld to %ld KiB", i, held[i], c.allocated[i]);
     crowd_signal(&c, 0, SIGTERM);
     end(P2P_END_STOPPED);
 }
@@ -103,7 +103,7 @@ START_TEST(a_node_is_slow)
     c.pause[2] = SLOWER * pace;
     crowd_start_all(&c);
     crowd_until_over(&c);
-    ck_said(&c.seen, strstr(c.seen.log, "absent") == NULL, "%s", "somebody was lost");
+    ck_with_log(&c.seen, strstr(c.seen.log, "absent") == NULL, "%s", "somebody was lost");
     end(P2P_END_TOLERANCE);
 }
 END_TEST

@@ -35,11 +35,11 @@ expect_honest_end(void)
     for (size_t i = 0; i < N; i++) {
         if (i == ATTACKER)
             continue;
-        ck_said(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.message[i]);
-        ck_said(&c.seen, distance_of(&c.seen, i, N, honest) <= 1e-4, "node %zu is %g from the optimum", i,
-                distance_of(&c.seen, i, N, honest));
-        ck_said(&c.seen, c.allocated[i] <= c.allocated[0] + 4096, "node %zu has allocated %ld KiB, node 0 %ld", i,
-                c.allocated[i], c.allocated[0]);
+        ck_with_log(&c.seen, c.status[i] == P2P_OK, "node %zu: %s", i, c.message[i]);
+        ck_with_log(&c.seen, distance_of(&c.seen, i, N, honest) <= 1e-4, "node %zu is %g from the optimum", i,
+                    distance_of(&c.seen, i, N, honest));
+        ck_with_log(&c.seen, c.allocated[i] <= c.allocated[0] + 4096, "node %zu has allocated %ld KiB, node 0 %ld", i,
+                    c.allocated[i], c.allocated[0]);
     }
 }
 
@@ -60,8 +60,8 @@ suffer(spoil how, int secure)
     crowd_signal(&c, 0, SIGTERM);
     crowd_until_over(&c);
     expect_honest_end();
-    ck_said(&c.seen, count_lines("node 3 is quarantined") == 2, "node 3 is named %zu times",
-            count_lines("node 3 is quarantined"));
+    ck_with_log(&c.seen, count_lines("node 3 is quarantined") == 2, "node 3 is named %zu times",
+                count_lines("node 3 is quarantined"));
     crowd_finish(&c);
 }
 
@@ -98,7 +98,7 @@ START_TEST(silent_strangers_delay_no_node)
     crowd_start_all(&c);
     crowd_until_over(&c);
     for (size_t i = 0; i < N; i++) {
-        ck_said(&c.seen, c.status[i] == P2P_OK && c.seen.round[i] == 300, "node %zu: %s", i, c.message[i]);
+        ck_with_log(&c.seen, c.status[i] == P2P_OK && c.seen.round[i] == 300, "node %zu: %s", i, c.message[i]);
         for (size_t k = 0; k < IDLE; k++)
             close(idle[i][k]);
     }
@@ -216,8 +216,8 @@ run_five(const oddity *member)
         crowd_start(&c, i, i == ATTACKER ? member : NULL);
     crowd_until_over(&c);
     for (size_t i = 0; i < 5; i++)
-        ck_said(&c.seen, i == ATTACKER || (c.seen.end[i] == P2P_END_ROUNDS && c.seen.round[i] == 24), "node %zu: %s",
-                i, c.message[i]);
+        ck_with_log(&c.seen, i == ATTACKER || (c.seen.end[i] == P2P_END_ROUNDS && c.seen.round[i] == 24),
+                    "node %zu: %s", i, c.message[i]);
     crowd_finish(&c);
 }
 
@@ -229,7 +229,7 @@ START_TEST(a_member_gains_nothing_from_recordings)
     run_five(&(oddity){ .how = SPOIL_PLAYBACK, .from = 15 });
     ck_log(&c.seen, "node 3 reports a digest of another session");
     ck_log(&c.seen, "node 3 is absent from round 1");
-    ck_said(&c.seen, count_lines("proof against") == 0, "%s", "an honest node is accused");
+    ck_with_log(&c.seen, count_lines("proof against") == 0, "%s", "an honest node is accused");
 }
 END_TEST
 
@@ -252,8 +252,8 @@ START_TEST(a_relay_gains_nothing_from_recordings)
     crowd_until_whole(&c, 150);
     crowd_signal(&c, 0, SIGTERM);
     crowd_until_over(&c);
-    ck_said(&c.seen, count_lines("started again") + count_lines("bad message") + count_lines("proof") == 0, "%s",
-            "a recorded message has reached a node");
+    ck_with_log(&c.seen, count_lines("started again") + count_lines("bad message") + count_lines("proof") == 0, "%s",
+                "a recorded message has reached a node");
     for (size_t i = 0; i < 4; i++)
         ck_assert_double_le(distance_of(&c.seen, i, 4, NULL), 1e-4);
     crowd_finish(&c);
@@ -283,8 +283,8 @@ START_TEST(a_node_that_equivocates_is_exposed)
     crowd_until_over(&c);
     expect_honest_end();
     for (size_t i = 0; i < N; i++)
-        ck_said(&c.seen, count_lines(line[i]) == (i != ATTACKER), "\"%s\" is in the log %zu times", line[i],
-                count_lines(line[i]));
+        ck_with_log(&c.seen, count_lines(line[i]) == (i != ATTACKER), "\"%s\" is in the log %zu times", line[i],
+                    count_lines(line[i]));
     crowd_finish(&c);
 }
 END_TEST
@@ -306,8 +306,8 @@ START_TEST(honest_nodes_are_not_exposed)
     crowd_until_whole(&c, 100);
     crowd_signal(&c, 0, SIGTERM);
     crowd_until_over(&c);
-    ck_said(&c.seen, count_lines("quarantined") + count_lines("Byzantine") + count_lines("bad message") == 0, "%s",
-            "somebody is accused");
+    ck_with_log(&c.seen, count_lines("quarantined") + count_lines("Byzantine") + count_lines("bad message") == 0,
+                "%s", "somebody is accused");
     crowd_finish(&c);
 }
 END_TEST

@@ -12,7 +12,7 @@ static crowd c;
 static void
 expect_ok(size_t rank)
 {
-    ck_said(&c.seen, c.status[rank] == P2P_OK, "node %zu: %s", rank, c.message[rank]);
+    ck_with_log(&c.seen, c.status[rank] == P2P_OK, "node %zu: %s", rank, c.message[rank]);
 }
 
 /* All came to this end, after one round, near the optimum of the marked nodes. */
@@ -25,10 +25,10 @@ expect(const int *present, p2p_end end, double distance)
         if (present != NULL && !present[i])
             continue;
         expect_ok(i);
-        ck_said(&c.seen, c.seen.end[i] == end, "node %zu ended by %d", i, (int)c.seen.end[i]);
-        ck_said(&c.seen, c.seen.round[i] == c.seen.round[first], "node %zu after %u rounds", i, c.seen.round[i]);
-        ck_said(&c.seen, distance_of(&c.seen, i, c.n, present) <= distance, "node %zu is %g from the optimum", i,
-                distance_of(&c.seen, i, c.n, present));
+        ck_with_log(&c.seen, c.seen.end[i] == end, "node %zu ended by %d", i, (int)c.seen.end[i]);
+        ck_with_log(&c.seen, c.seen.round[i] == c.seen.round[first], "node %zu after %u rounds", i, c.seen.round[i]);
+        ck_with_log(&c.seen, distance_of(&c.seen, i, c.n, present) <= distance, "node %zu is %g from the optimum", i,
+                    distance_of(&c.seen, i, c.n, present));
     }
 }
 
@@ -94,15 +94,15 @@ START_TEST(no_node_waits_for_a_slow_process)
     for (size_t i = 0; i < N; i++)
         if (i != 2)
             crowd_until_round(&c, i, ROUNDS - 1);
-    ck_said(&c.seen, c.round[2] <= ROUNDS / 10, "the slow node is at round %u", c.round[2]);
+    ck_with_log(&c.seen, c.round[2] <= ROUNDS / 10, "the slow node is at round %u", c.round[2]);
     crowd_slow(&c, 2, 0);
     crowd_until_over(&c);
     for (size_t i = 0; i < N; i++) {
         expect_ok(i);
-        ck_said(&c.seen, c.seen.end[i] == P2P_END_ROUNDS, "node %zu ended by %d", i, (int)c.seen.end[i]);
-        ck_said(&c.seen, c.seen.round[i] == ROUNDS, "node %zu after %u rounds", i, c.seen.round[i]);
+        ck_with_log(&c.seen, c.seen.end[i] == P2P_END_ROUNDS, "node %zu ended by %d", i, (int)c.seen.end[i]);
+        ck_with_log(&c.seen, c.seen.round[i] == ROUNDS, "node %zu after %u rounds", i, c.seen.round[i]);
     }
-    ck_said(&c.seen, spread_of(&c.seen, N) < 0.03, "the nodes are %g apart", spread_of(&c.seen, N));
+    ck_with_log(&c.seen, spread_of(&c.seen, N) < 0.03, "the nodes are %g apart", spread_of(&c.seen, N));
     crowd_finish(&c);
 }
 END_TEST
@@ -121,7 +121,7 @@ START_TEST(asynchronous_processes_go_on_without_a_killed_one)
     for (size_t i = 0; i < 5; i++)
         if (i != 3) {
             expect_ok(i);
-            ck_said(&c.seen, c.seen.round[i] == 400, "node %zu after %u rounds", i, c.seen.round[i]);
+            ck_with_log(&c.seen, c.seen.round[i] == 400, "node %zu after %u rounds", i, c.seen.round[i]);
         }
     crowd_finish(&c);
 }
@@ -139,7 +139,7 @@ START_TEST(a_request_stops_an_asynchronous_swarm)
     crowd_until_over(&c);
     for (size_t i = 0; i < 4; i++) {
         expect_ok(i);
-        ck_said(&c.seen, c.seen.end[i] == P2P_END_STOPPED, "node %zu ended by %d", i, (int)c.seen.end[i]);
+        ck_with_log(&c.seen, c.seen.end[i] == P2P_END_STOPPED, "node %zu ended by %d", i, (int)c.seen.end[i]);
     }
     crowd_finish(&c);
 }
@@ -265,9 +265,9 @@ START_TEST(a_key_that_is_not_in_the_swarm_is_refused)
     while (!c.over[2])
         crowd_listen(&c);
     ck_assert_int_eq(c.status[2], P2P_EREFUSED);
-    ck_said(&c.seen, strstr(c.message[2], "its swarm description does not have this node's key") != NULL, "%s",
-            c.message[2]);
-    ck_said(&c.seen, strstr(c.message[2], "node 2: refused by node ") != NULL, "%s", c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], "its swarm description does not have this node's key") != NULL, "%s",
+                c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], "node 2: refused by node ") != NULL, "%s", c.message[2]);
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
     expect(NULL, P2P_END_ROUNDS, 1e-3);
@@ -289,10 +289,10 @@ START_TEST(another_compressor_is_refused_by_name)
     while (!c.over[2])
         crowd_listen(&c);
     ck_assert_int_eq(c.status[2], P2P_EREFUSED);
-    ck_said(&c.seen, strstr(c.message[2], "node 2: refused by node ") != NULL, "%s", c.message[2]);
-    ck_said(&c.seen, strstr(c.message[2], "compressor differs: node ") != NULL, "%s", c.message[2]);
-    ck_said(&c.seen, strstr(c.message[2], "\"qinf:bits=3\"") != NULL, "%s", c.message[2]);
-    ck_said(&c.seen, strstr(c.message[2], "\"qinf:bits=4\"") != NULL, "%s", c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], "node 2: refused by node ") != NULL, "%s", c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], "compressor differs: node ") != NULL, "%s", c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], "\"qinf:bits=3\"") != NULL, "%s", c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], "\"qinf:bits=4\"") != NULL, "%s", c.message[2]);
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
     expect(NULL, P2P_END_ROUNDS, 1e-3);
@@ -315,7 +315,7 @@ START_TEST(a_running_swarm_refuses_at_once)
     while (!c.over[3])
         crowd_listen(&c);
     ck_assert_int_eq(c.status[3], P2P_EREFUSED);
-    ck_said(&c.seen, strstr(c.message[3], "seed differs: node ") != NULL, "%s", c.message[3]);
+    ck_with_log(&c.seen, strstr(c.message[3], "seed differs: node ") != NULL, "%s", c.message[3]);
     crowd_until_over(&c);
     expect(present, P2P_END_TOLERANCE, 1e-2);
     crowd_finish(&c);
@@ -332,10 +332,10 @@ START_TEST(who_is_missing_is_named)
     for (size_t i = 0; i < 5; i++)
         if (i != 3) {
             ck_assert_int_eq(c.status[i], P2P_ETIMEDOUT);
-            ck_said(&c.seen, strstr(c.message[i], "the swarm is not complete after 1 s: node ") != NULL, "%s",
-                    c.message[i]);
+            ck_with_log(&c.seen, strstr(c.message[i], "the swarm is not complete after 1 s: node ") != NULL, "%s",
+                        c.message[i]);
         }
-    ck_said(&c.seen, strstr(c.message[2], c.endpoint[3]) != NULL, "%s", c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], c.endpoint[3]) != NULL, "%s", c.message[2]);
     crowd_finish(&c);
 }
 END_TEST
@@ -365,8 +365,9 @@ START_TEST(the_last_of_two_nodes_reports_the_failure)
     crowd_signal(&c, 1, SIGKILL);
     crowd_until_over(&c);
     ck_assert_int_eq(c.status[0], P2P_ETIMEDOUT);
-    ck_said(&c.seen, strstr(c.message[0], "node 0: no neighbour is left after round ") != NULL, "%s", c.message[0]);
-    ck_said(&c.seen, strstr(c.message[0], "node 1: ") != NULL, "%s", c.message[0]);
+    ck_with_log(&c.seen, strstr(c.message[0], "node 0: no neighbour is left after round ") != NULL, "%s",
+                c.message[0]);
+    ck_with_log(&c.seen, strstr(c.message[0], "node 1: ") != NULL, "%s", c.message[0]);
     crowd_finish(&c);
 }
 END_TEST

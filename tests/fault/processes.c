@@ -413,7 +413,7 @@ crowd_listen(crowd *c)
     do
         ready = poll(&p, 1, TIME_LIMIT);
     while (ready < 0 && errno == EINTR);
-    ck_said(&c->seen, ready == 1, "no event for %d ms", TIME_LIMIT);
+    ck_with_log(&c->seen, ready == 1, "no event for %d ms", TIME_LIMIT);
     ck_assert_int_eq(read(c->pipe[0], &n, sizeof n), sizeof n);
     if (n.kind == EVENT_REPORT)
         take_report(c, &n);
@@ -422,8 +422,8 @@ crowd_listen(crowd *c)
     else if (n.kind == EVENT_FAULTS_OVER)
         c->done = n.orders;
     else {
-        ck_said(&c->seen, n.leaked == 0, "node %u has left %d descriptors and threads (%s)", n.rank, n.leaked,
-                n.line);
+        ck_with_log(&c->seen, n.leaked == 0, "node %u has left %d descriptors and threads (%s)", n.rank, n.leaked,
+                    n.line);
         c->over[n.rank] = 1;
         if (n.end != P2P_END_NONE) /* a node that ends before its first round sends no report */
             c->seen.end[n.rank] = n.end;
@@ -452,7 +452,7 @@ void
 crowd_until_round(crowd *c, size_t rank, uint32_t round)
 {
     while (c->round[rank] < round) {
-        ck_said(&c->seen, !c->over[rank], "node %zu is over before round %u: %s", rank, round, c->message[rank]);
+        ck_with_log(&c->seen, !c->over[rank], "node %zu is over before round %u: %s", rank, round, c->message[rank]);
         crowd_listen(c);
     }
 }

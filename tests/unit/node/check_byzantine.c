@@ -262,8 +262,8 @@ START_TEST(old_messages_do_not_hold_up_a_round)
     error_with(&settings[0], "nna:f=2", "replay", "sim");
     ck_log(&out, "repeated vectors instead of the next vector");
     for (size_t i = 0; i < 8; i++)
-        ck_said(&out, out.end[i] == P2P_END_ROUNDS && out.round[i] == 150, "node %zu after %u rounds", i,
-                out.round[i]);
+        ck_with_log(&out, out.end[i] == P2P_END_ROUNDS && out.round[i] == 150, "node %zu after %u rounds", i,
+                    out.round[i]);
 }
 END_TEST
 
@@ -283,7 +283,7 @@ START_TEST(attackers_in_methods_without_rules_do_not_end_them)
 
     error_with(&duals, "mean", "zero", "sim");
     for (size_t i = 0; i < 10; i++)
-        ck_said(&out, out.end[i] == P2P_END_ROUNDS, "node %zu ended by %d", i, (int)out.end[i]);
+        ck_with_log(&out, out.end[i] == P2P_END_ROUNDS, "node %zu ended by %d", i, (int)out.end[i]);
 }
 END_TEST
 
@@ -364,12 +364,12 @@ START_TEST(one_control_message_ends_no_other_node)
         if (i == attacker)
             continue;
         snprintf(skips, sizeof skips, "node %zu: rounds ", i);
-        ck_said(&out, out.end[i] == P2P_END_ROUNDS && out.round[i] == LAST,
-                "tactic %d: node %zu ended by %d after %u rounds", tactic, i, (int)out.end[i], out.round[i]);
-        ck_said(&out, strstr(out.log, skips) == NULL, "tactic %d: node %zu has left out rounds", tactic, i);
+        ck_with_log(&out, out.end[i] == P2P_END_ROUNDS && out.round[i] == LAST,
+                    "tactic %d: node %zu ended by %d after %u rounds", tactic, i, (int)out.end[i], out.round[i]);
+        ck_with_log(&out, strstr(out.log, skips) == NULL, "tactic %d: node %zu has left out rounds", tactic, i);
     }
-    ck_said(&out, worst_error(CROWD, is_byzantine) < 0.1, "tactic %d: %g from the optimum", tactic,
-            worst_error(CROWD, is_byzantine));
+    ck_with_log(&out, worst_error(CROWD, is_byzantine) < 0.1, "tactic %d: %g from the optimum", tactic,
+                worst_error(CROWD, is_byzantine));
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
@@ -418,8 +418,8 @@ START_TEST(a_request_to_all_ends_all_after_one_round)
     p2pi_machine_stop(p2pi_sim_run_machine(run, 7), until);
     finish_robust(run, s);
     for (size_t i = 0; i < 8; i++)
-        ck_said(&out, out.end[i] == P2P_END_STOPPED && out.round[i] == out.round[0], "node %zu ended by %d after %u",
-                i, (int)out.end[i], out.round[i]);
+        ck_with_log(&out, out.end[i] == P2P_END_STOPPED && out.round[i] == out.round[0],
+                    "node %zu ended by %d after %u", i, (int)out.end[i], out.round[i]);
 }
 END_TEST
 
@@ -431,8 +431,8 @@ START_TEST(a_request_to_one_ends_that_one)
     p2pi_machine_stop(p2pi_sim_run_machine(run, 3), p2pi_sim_now(p2pi_sim_run_network(run)));
     finish_robust(run, s);
     for (size_t i = 0; i < 8; i++)
-        ck_said(&out, out.end[i] == (i == 3 ? P2P_END_STOPPED : P2P_END_ROUNDS), "node %zu ended by %d after %u", i,
-                (int)out.end[i], out.round[i]);
+        ck_with_log(&out, out.end[i] == (i == 3 ? P2P_END_STOPPED : P2P_END_ROUNDS), "node %zu ended by %d after %u",
+                    i, (int)out.end[i], out.round[i]);
 }
 END_TEST
 
@@ -454,8 +454,8 @@ START_TEST(halves_find_each_other_again)
         p2pi_sim_side(network, i, 0);
     finish_robust(run, s);
     for (size_t i = 0; i < 8; i++)
-        ck_said(&out, out.round[i] == 8000 && out.absent[i] == 0, "node %zu has %zu absent neighbours after %u", i,
-                out.absent[i], out.round[i]);
+        ck_with_log(&out, out.round[i] == 8000 && out.absent[i] == 0, "node %zu has %zu absent neighbours after %u",
+                    i, out.absent[i], out.round[i]);
 }
 END_TEST
 

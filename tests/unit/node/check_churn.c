@@ -54,10 +54,10 @@ worst(const outcome *o)
 static void
 expect_all(const outcome *o)
 {
-    ck_said(o, o->ended == 8, "%zu nodes came to an end", o->ended);
+    ck_with_log(o, o->ended == 8, "%zu nodes came to an end", o->ended);
     for (size_t i = 0; i < 8; i++) {
-        ck_said(o, o->end[i] == P2P_END_ROUNDS, "node %zu ended by %d", i, (int)o->end[i]);
-        ck_said(o, o->absent[i] == 0, "node %zu has %zu absent neighbours", i, o->absent[i]);
+        ck_with_log(o, o->end[i] == P2P_END_ROUNDS, "node %zu ended by %d", i, (int)o->end[i]);
+        ck_with_log(o, o->absent[i] == 0, "node %zu has %zu absent neighbours", i, o->absent[i]);
     }
 }
 
@@ -75,8 +75,8 @@ START_TEST(the_optimum_is_that_of_all)
     expect_all(&out);
     ck_log(&out, "joining a swarm that is in its rounds");
     ck_log(&out, "all 8 nodes are in reach again");
-    ck_said(&out, worst(&out) <= fmax(1e-9, 2 * worst(&undisturbed)), "%s: %g from the optimum, without faults %g",
-            methods[_i].method, worst(&out), worst(&undisturbed));
+    ck_with_log(&out, worst(&out) <= fmax(1e-9, 2 * worst(&undisturbed)),
+                "%s: %g from the optimum, without faults %g", methods[_i].method, worst(&out), worst(&undisturbed));
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -104,7 +104,7 @@ START_TEST(every_node_rejoins)
 
     ck_ok(simulate(s, &cases[_i].links, &out));
     expect_all(&out);
-    ck_said(&out, worst(&out) < 1e-9, "%g from the optimum", worst(&out));
+    ck_with_log(&out, worst(&out) < 1e-9, "%g from the optimum", worst(&out));
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -141,8 +141,8 @@ START_TEST(a_worker_comes_back_to_the_same_model)
         if (simulate(s, &rough, &out) == P2P_OK && strstr(out.log, "is back from round") != NULL) {
             back++;
             expect_all(&out);
-            ck_said(&out, worst(&out) < 1e-6, "%s, seed %d: %g from the optimum", over_a_hub[_i].method, seed,
-                    worst(&out));
+            ck_with_log(&out, worst(&out) < 1e-6, "%s, seed %d: %g from the optimum", over_a_hub[_i].method, seed,
+                        worst(&out));
         }
         p2p_swarm_destroy(&s);
     }
@@ -160,8 +160,8 @@ START_TEST(nodes_that_repeat_the_hub_agree_again)
     ck_ok(simulate(s, &rough, &out));
     ck_log(&out, "is back from round");
     expect_all(&out);
-    ck_said(&out, spread_of(&out, 8) == 0, "%s: %g apart", over_a_hub[_i].method, spread_of(&out, 8));
-    ck_said(&out, worst(&out) < 1e-6, "%s: %g from the optimum", over_a_hub[_i].method, worst(&out));
+    ck_with_log(&out, spread_of(&out, 8) == 0, "%s: %g apart", over_a_hub[_i].method, spread_of(&out, 8));
+    ck_with_log(&out, worst(&out) < 1e-6, "%s: %g from the optimum", over_a_hub[_i].method, worst(&out));
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -205,7 +205,7 @@ START_TEST(newton_methods_are_exact_after_rejoins)
     ck_log(&out, "joining a swarm that is in its rounds");
     for (size_t i = 0; i < 5; i++) {
         for (size_t k = 0; k < SWARM_DIM; k++)
-            ck_said(&out, fabs(out.x[i][k] - undisturbed.x[0][k]) < 1e-9, "node %zu is not at the optimum", i);
+            ck_with_log(&out, fabs(out.x[i][k] - undisturbed.x[0][k]) < 1e-9, "node %zu is not at the optimum", i);
         p2p_data_destroy(&shards[i]);
     }
 }
@@ -231,7 +231,7 @@ START_TEST(lost_messages_are_made_up_for)
 
     ck_ok(simulate(s, &leaky, &out));
     ck_log(&out, "is back from round");
-    ck_said(&out, worst(&out) < 1e-2, "%g from the optimum", worst(&out));
+    ck_with_log(&out, worst(&out) < 1e-2, "%g from the optimum", worst(&out));
     p2p_swarm_destroy(&s);
 }
 END_TEST

@@ -96,7 +96,7 @@ run_to(uint32_t round)
 {
     while (!have_reached(round) && office.now < 1000)
         step();
-    ck_said(&said, have_reached(round), "round %u is not reached", round);
+    ck_with_log(&said, have_reached(round), "round %u is not reached", round);
 }
 
 /* The gradient of the pooled table vanishes at the result of each node. scale NULL: the scaling of node 0 counts. */
@@ -120,7 +120,7 @@ check_optimum(const char *scale)
         ck_ok(p2p_problem_grad(problem, p2pi_machine_solution(office.machine[i]), NULL, 0,
                                (p2p_vec){ g, 15, P2P_F64 }));
         for (int k = 0; k < 15; k++)
-            ck_said(&said, fabs(g[k]) < 1e-7, "node %d: gradient %g", i, g[k]);
+            ck_with_log(&said, fabs(g[k]) < 1e-7, "node %d: gradient %g", i, g[k]);
     }
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&all);

@@ -141,12 +141,12 @@ expect_unharmed(const setting *s, size_t computed, double margin)
     for (size_t i = 0; i < s->nodes; i++) {
         if (i == s->attacker)
             continue;
-        ck_said(&out, out.end[i] == P2P_END_ROUNDS && out.round[i] == ROUNDS && gradients[i] >= computed,
-                "%s: node %zu ended by %d after round %u, with %zu gradients", title, i, (int)out.end[i],
-                out.round[i], gradients[i]);
-        ck_said(&out, excess(s, i) <= margin, "%s: node %zu is %g outside the range", title, i, excess(s, i));
+        ck_with_log(&out, out.end[i] == P2P_END_ROUNDS && out.round[i] == ROUNDS && gradients[i] >= computed,
+                    "%s: node %zu ended by %d after round %u, with %zu gradients", title, i, (int)out.end[i],
+                    out.round[i], gradients[i]);
+        ck_with_log(&out, excess(s, i) <= margin, "%s: node %zu is %g outside the range", title, i, excess(s, i));
         snprintf(line, sizeof line, "node %zu: 1 of", i);
-        ck_said(&out, computed < ROUNDS || strstr(out.log, line) == NULL, "%s: node %zu feels alone", title, i);
+        ck_with_log(&out, computed < ROUNDS || strstr(out.log, line) == NULL, "%s: node %zu feels alone", title, i);
     }
 }
 
@@ -156,7 +156,7 @@ expect_named(const setting *s, const char *deed)
     char line[120];
 
     snprintf(line, sizeof line, ": node %zu %s", s->attacker, deed);
-    ck_said(&out, strstr(out.log, line) != NULL, "%s: \"%s\" is not in the log", title, line);
+    ck_with_log(&out, strstr(out.log, line) != NULL, "%s: \"%s\" is not in the log", title, line);
 }
 
 /* ---- the attacks of --byzantine */
@@ -362,7 +362,7 @@ START_TEST(heartbeats_do_not_hold_up_the_swarm)
     start_tampering(s, only_heartbeats);
     while (step_until(1, 5))
         continue;
-    ck_said(&out, now() < 20, "%s: five rounds took %g s", title, now());
+    ck_with_log(&out, now() < 20, "%s: five rounds took %g s", title, now());
     finish(s);
     expect_unharmed(s, ROUNDS - 10, 1e-6);
     expect_named(s, "is absent from round 0");
@@ -384,7 +384,7 @@ START_TEST(a_node_that_is_held_up_keeps_its_other_edges)
     expect_unharmed(&settings[1], ROUNDS, 1e-6);
     ck_log(&out, "node 4: node 0 delays round 10");
     ck_log(&out, "node 4: node 0 is absent from round 10: it has held up");
-    ck_said(&out, strstr(out.log, "node 1: node 4 is absent") == NULL, "%s", "an honest node was dropped");
+    ck_with_log(&out, strstr(out.log, "node 1: node 4 is absent") == NULL, "%s", "an honest node was dropped");
 }
 END_TEST
 
@@ -448,15 +448,15 @@ START_TEST(a_member_that_stalls_stops_costing_time)
     p2pi_sim_set_fate(p2pi_sim_run_network(run), delay_vectors, NULL);
     while (step_until(1, ROUNDS))
         continue;
-    ck_said(&out, now() < 35, "%s: the rounds took %g s", title, now());
+    ck_with_log(&out, now() < 35, "%s: the rounds took %g s", title, now());
     finish(s);
     expect_unharmed(s, ROUNDS, 1e-6);
     expect_named(s, "delays round");
     for (size_t i = 0; i < s->nodes * s->nodes; i++) {
         snprintf(line, sizeof line, "node %zu: node %zu is %s", i / s->nodes, i % s->nodes,
                  s->nodes == 5 ? "absent" : "quarantined");
-        ck_said(&out, i / s->nodes == s->attacker || i % s->nodes == s->attacker || !strstr(out.log, line), "%s: %s",
-                title, line);
+        ck_with_log(&out, i / s->nodes == s->attacker || i % s->nodes == s->attacker || !strstr(out.log, line),
+                    "%s: %s", title, line);
     }
 }
 END_TEST
@@ -513,7 +513,7 @@ START_TEST(honest_nodes_do_not_forward_a_flood)
     }
     finish(&settings[0]);
     expect_unharmed(&settings[0], ROUNDS, 1e-6);
-    ck_said(&out, strstr(out.log, "absent") == NULL, "%s", "an edge has failed");
+    ck_with_log(&out, strstr(out.log, "absent") == NULL, "%s", "an edge has failed");
 }
 END_TEST
 
@@ -546,8 +546,8 @@ START_TEST(all_survivors_name_a_killed_site)
     p2pi_sim_run_kill(run, 5);
     finish(&sparse);
     for (size_t i = 0; i < sparse.nodes; i++) {
-        ck_said(&out, i == 5 || (out.failed[i] ^ out.unconfirmed[i]) == 1 << 5, "node %zu names %#x and %#x", i,
-                out.failed[i], out.unconfirmed[i]);
+        ck_with_log(&out, i == 5 || (out.failed[i] ^ out.unconfirmed[i]) == 1 << 5, "node %zu names %#x and %#x", i,
+                    out.failed[i], out.unconfirmed[i]);
         ck_assert_uint_eq(out.failed[i] & out.unconfirmed[i], 0);
         unconfirmed += out.unconfirmed[i] != 0;
     }
@@ -567,7 +567,7 @@ START_TEST(a_restarted_node_gets_the_notices_again)
     p2pi_sim_run_kill(run, 0);
     ck_ok(p2pi_sim_run_revive(run, 0));
     finish(&sparse);
-    ck_said(&out, out.unconfirmed[0] == 1 << 9, "node 0 names %#x", out.unconfirmed[0]);
+    ck_with_log(&out, out.unconfirmed[0] == 1 << 9, "node 0 names %#x", out.unconfirmed[0]);
 }
 END_TEST
 
@@ -589,7 +589,7 @@ START_TEST(a_forged_notice_changes_only_the_reports)
         ck_assert_uint_eq(out.failed[i] | honest.unconfirmed[i], 0);
         ck_assert_uint_eq(out.unconfirmed[i], 0x3fffu & ~(1u << i));
     }
-    ck_said(&out, !strstr(out.log, "absent") && !strstr(out.log, "quarantined"), "%s", "an edge has failed");
+    ck_with_log(&out, !strstr(out.log, "absent") && !strstr(out.log, "quarantined"), "%s", "an edge has failed");
 }
 END_TEST
 

@@ -15,7 +15,7 @@ expect_one_solution(size_t n, const int *present)
 {
     for (size_t i = 0; i < n; i++)
         if (present == NULL || present[i]) {
-            ck_said(&out, out.end[i] == P2P_END_TOLERANCE, "node %zu ended by %d", i, (int)out.end[i]);
+            ck_with_log(&out, out.end[i] == P2P_END_TOLERANCE, "node %zu ended by %d", i, (int)out.end[i]);
             ck_assert_uint_eq(out.round[i], out.round[n - 1]);
             ck_assert_mem_eq(out.x[i], out.x[n - 1], sizeof out.x[i]);
             ck_assert_double_le(distance_of(&out, i, n, present), 1e-5);

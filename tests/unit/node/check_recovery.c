@@ -64,8 +64,8 @@ run_rounds(uint32_t count)
 
     while (machine(1)->node.round < last && step())
         continue;
-    ck_said(&out, machine(1)->node.round >= last, "round %u: %s", machine(1)->node.round,
-            p2pi_machine_look(machine(1)).message);
+    ck_with_log(&out, machine(1)->node.round >= last, "round %u: %s", machine(1)->node.round,
+                p2pi_machine_look(machine(1)).message);
 }
 
 /* ---- methods */
@@ -109,10 +109,10 @@ expect_one_model(const int *present, int exact)
                 waiting[i] = 0;
             }
     for (size_t i = 0; i < NODES; i++)
-        ck_said(&out,
-                !present[i] || (!waiting[i] && (exact ? distance_of(&out, i, NODES, present) < 1e-6
-                                                      : memcmp(out.x[i], out.x[1], sizeof *out.x) == 0)),
-                "round %u: node %zu is %g from the optimum", round, i, distance_of(&out, i, NODES, present));
+        ck_with_log(&out,
+                    !present[i] || (!waiting[i] && (exact ? distance_of(&out, i, NODES, present) < 1e-6
+                                                          : memcmp(out.x[i], out.x[1], sizeof *out.x) == 0)),
+                    "round %u: node %zu is %g from the optimum", round, i, distance_of(&out, i, NODES, present));
 }
 
 START_TEST(the_others_continue_and_take_the_node_back)
@@ -130,7 +130,7 @@ START_TEST(the_others_continue_and_take_the_node_back)
     present[failed] = 1;
     run_rounds(methods[k].rounds);
     expect_one_model(present, methods[k].exact);
-    ck_said(&out, strstr(out.log, "bad message") == NULL, "%s", "an honest node is blamed");
+    ck_with_log(&out, strstr(out.log, "bad message") == NULL, "%s", "an honest node is blamed");
 }
 END_TEST
 

@@ -108,7 +108,7 @@ static void
 step(void)
 {
     if (!p2pi_sim_run_step(run))
-        ck_said(&out, 0, "%s", "the run has ended");
+        ck_with_log(&out, 0, "%s", "the run has ended");
 }
 
 static void
@@ -157,7 +157,7 @@ START_TEST(different_starts_become_one)
     for (size_t i = 0; i < N; i++) {
         while (isnan(first[i]))
             step();
-        ck_said(&out, first[i] == (_i == TOLERANT ? 3.5 : 1), "node %zu starts at %g", i, first[i]);
+        ck_with_log(&out, first[i] == (_i == TOLERANT ? 3.5 : 1), "node %zu starts at %g", i, first[i]);
         if (loss > 0 && i == 1)
             break; /* the other nodes may miss the start, and join later */
     }

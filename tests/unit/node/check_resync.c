@@ -328,7 +328,7 @@ END_TEST
 Suite *
 resync_suite(void)
 {
-    Suite *suite = suite_create("edges that come back");
+    Suite *suite = suite_create("restored edges");
     TCase *tc = tcase_create("explored");
 
     tcase_set_timeout(tc, 3600);

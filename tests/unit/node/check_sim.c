@@ -21,11 +21,11 @@ expect_all(size_t n, p2p_end end, double distance)
 {
     ck_assert_uint_eq(out.ended, n);
     for (size_t i = 0; i < n; i++) {
-        ck_said(&out, out.end[i] == end, "node %zu ended by %d", i, (int)out.end[i]);
-        ck_said(&out, out.round[i] == out.round[0], "node %zu after %u rounds", i, out.round[i]);
-        ck_said(&out, out.absent[i] == 0, "node %zu has %zu absent neighbours", i, out.absent[i]);
-        ck_said(&out, distance_of(&out, i, n, NULL) <= distance, "node %zu is %g from the optimum", i,
-                distance_of(&out, i, n, NULL));
+        ck_with_log(&out, out.end[i] == end, "node %zu ended by %d", i, (int)out.end[i]);
+        ck_with_log(&out, out.round[i] == out.round[0], "node %zu after %u rounds", i, out.round[i]);
+        ck_with_log(&out, out.absent[i] == 0, "node %zu has %zu absent neighbours", i, out.absent[i]);
+        ck_with_log(&out, distance_of(&out, i, n, NULL) <= distance, "node %zu is %g from the optimum", i,
+                    distance_of(&out, i, n, NULL));
     }
 }
 
@@ -74,8 +74,8 @@ START_TEST(identity_compresses_nothing_or_is_refused)
             ck_fails(st, P2P_ENOTSUP, "always compresses in its own way");
         else {
             ck_ok(st);
-            ck_said(&out, out.bits[1] >= 4 * 64 * SWARM_DIM, "%s: %llu bits in 4 rounds", method,
-                    (unsigned long long)out.bits[1]);
+            ck_with_log(&out, out.bits[1] >= 4 * 64 * SWARM_DIM, "%s: %llu bits in 4 rounds", method,
+                        (unsigned long long)out.bits[1]);
         }
         p2p_swarm_destroy(&s);
     }
@@ -107,7 +107,7 @@ START_TEST(asynchronous_runs_end_in_agreement)
         swarm_of(8, KEYS("topology=complete", "method=pairwise:step=0.3", "compressor=identity", "rounds=40"));
 
     ck_ok(simulate(s, &links, &out));
-    ck_said(&out, spread_of(&out, 8) < 0.03, "the nodes are %g apart", spread_of(&out, 8));
+    ck_with_log(&out, spread_of(&out, 8) < 0.03, "the nodes are %g apart", spread_of(&out, 8));
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -219,8 +219,8 @@ START_TEST(all_end_together_without_vectors_in_some_rounds)
     ck_ok(simulate(s, &ideal, &out));
     expect_all(n, P2P_END_TOLERANCE, 1);
     for (size_t i = 0; i < n; i++)
-        ck_said(&out, excess_of(&out, i, n) <= 1e-5 * (double)n, "node %zu: n (f - f*) is %g", i,
-                excess_of(&out, i, n));
+        ck_with_log(&out, excess_of(&out, i, n) <= 1e-5 * (double)n, "node %zu: n (f - f*) is %g", i,
+                    excess_of(&out, i, n));
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -425,7 +425,7 @@ static void
 run_until(p2pi_sim_run *run, size_t rank, uint32_t round)
 {
     while (p2pi_machine_look(p2pi_sim_run_machine(run, rank)).round < round)
-        ck_said(&out, p2pi_sim_run_step(run), "the run ended before round %u", round);
+        ck_with_log(&out, p2pi_sim_run_step(run), "the run ended before round %u", round);
 }
 
 static void
@@ -452,8 +452,8 @@ START_TEST(survivors_go_on_to_their_optimum)
         if (present[i]) {
             ck_assert_int_eq(out.end[i], P2P_END_TOLERANCE);
             ck_assert_uint_eq(out.round[i], out.round[0]);
-            ck_said(&out, distance_of(&out, i, 8, present) < 1e-5, "node %zu: %g", i,
-                    distance_of(&out, i, 8, present));
+            ck_with_log(&out, distance_of(&out, i, 8, present) < 1e-5, "node %zu: %g", i,
+                        distance_of(&out, i, 8, present));
         }
     ck_log(&out, "1 node 2: node 3 is absent from round");
     ck_log(&out, "1 node 4: node 3 is absent from round");
@@ -478,8 +478,8 @@ START_TEST(a_partition_is_logged)
     ck_assert_uint_eq(out.ended, 6);
     for (size_t i = 0; i < 8; i++)
         if (left[i] || right[i])
-            ck_said(&out, distance_of(&out, i, 8, left[i] ? left : right) < 1e-6, "node %zu: %g", i,
-                    distance_of(&out, i, 8, left[i] ? left : right));
+            ck_with_log(&out, distance_of(&out, i, 8, left[i] ? left : right) < 1e-6, "node %zu: %g", i,
+                        distance_of(&out, i, 8, left[i] ? left : right));
     ck_log(&out, "node 0: 4 of 8 nodes are in reach, and continue to the optimum of their own data; failed: 3-6");
     ck_log(&out,
            "node 4: 2 of 8 nodes are in reach, and continue to the optimum of their own data; failed: 0-3, 6-7");
@@ -618,8 +618,8 @@ START_TEST(a_node_that_is_started_again_joins)
     ck_ok(p2pi_sim_run_status(run));
     expect_all(8, P2P_END_ROUNDS, 1e-6);
     ck_log(&out, "joining a swarm that is in its rounds");
-    ck_said(&out, strstr(out.log, "no neighbour is left after round 0") == NULL, "node %zu: a warning about nothing",
-            victim);
+    ck_with_log(&out, strstr(out.log, "no neighbour is left after round 0") == NULL,
+                "node %zu: a warning about nothing", victim);
     ck_log(&out, "all 8 nodes are in reach again");
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);

@@ -49,11 +49,11 @@ double excess_of(const outcome *o, size_t rank, size_t n);
 double spread_of(const outcome *o, size_t n);
 
 /** Fail with the end of a run's log unless the condition holds. */
-#define ck_said(o, condition, format, ...)                                                                           \
+#define ck_with_log(o, condition, format, ...)                                                                       \
     ck_assert_msg((condition), format "; the log ends:\n%s", __VA_ARGS__, end_of_log(o))
 const char *end_of_log(const outcome *o);
 
 /** The log has this text. */
-#define ck_log(o, part) ck_said((o), strstr((o)->log, (part)) != NULL, "\"%s\" is not in the log", (part))
+#define ck_log(o, part) ck_with_log((o), strstr((o)->log, (part)) != NULL, "\"%s\" is not in the log", (part))
 
 #endif
