@@ -189,9 +189,6 @@ class Node:
         """Report that one layer of the gradient is final. With the swarm key `part`, the node can send it at once."""
         check(lib.p2p_node_layer(self._node, index))
 
-    def _reported(self, index: int) -> None:
-        """The node keeps no copy of a layer that it has taken, so the overlap of p2popt.torch keeps its own."""
-
     def _point(self) -> np.ndarray | None:
         """Return what `next` has written to x, if the node awaits its gradient. It is borrowed until `layer`."""
         return array_of(self._event.x) if self._event.kind == lib.P2P_EVENT_GRADIENT else None

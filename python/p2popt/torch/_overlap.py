@@ -144,8 +144,7 @@ class Overlap:
         self._lock = threading.Lock()  # autograd has a thread for each device
         self._versions: dict[int, int | None] = {}  # of the gradient of each layer that is predicted in this step
         self._digests: dict[int, bytes] = {}  # of the predictions of the rehearsal
-        self._copies: dict[int, torch.Tensor] = {}  # of sent layers that the node does not keep
-        self._node_keeps: bool | None = None
+        self._copies: dict[int, torch.Tensor] = {}  # of the sent layers
         self._scratch = _Scratch()
         self._sends = False
         self._hooks: list[tuple[Any, Any]] = []
@@ -196,18 +195,15 @@ class Overlap:
         return True
 
     def _remember(self, index: int) -> None:
-        """The node is asked only once, because the call waits until it has encoded the layer."""
-        if self._node_keeps is None:
-            self._node_keeps = self._node._reported(index) is not None
         if index in self._copies:
             self._copies[index].copy_(self._layers[index].piece)
-        elif not self._node_keeps:
+        else:
             self._copies[index] = self._layers[index].piece.clone()
 
     def _errors(self) -> Iterator[tuple[torch.Tensor, torch.Tensor]]:
         for index in self._versions:
             layer = self._layers[index]
-            sent = self._copies[index] if index in self._copies else torch.from_numpy(self._node._reported(index))
+            sent = self._copies[index]
             if not torch.equal(layer.piece, sent.view_as(layer.piece)):
                 yield layer.parameter, (layer.piece - sent.view_as(layer.piece)).to(layer.parameter.device)
 
