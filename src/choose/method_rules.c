@@ -8,7 +8,7 @@ enum {
 
 #define NEWTON                                                                                                       \
     "a convex model with at most 200 parameters needs few Newton rounds. "                                           \
-    "Nodes send Hessians, which reveal more about their rows than gradients"
+    "Hessians can reveal all rows of a small site, and other methods reveal rows too"
 #define ROBUST_ROOT "only the root of a star has enough vectors for a robust aggregator"
 #define COMPLETE .topology = "complete"
 #define STAR .topology = "star"

@@ -25,7 +25,7 @@ typedef struct {
     const char *output; /* NULL: no files */
     output_file table;
     int no_gnuplot;
-    size_t reproduced, unexplained;
+    size_t unexplained;
     int failure; /* exit status of the last error; 0: none */
 } testing;
 
@@ -73,7 +73,6 @@ write_plot(testing *t, const claim_experiment *e)
 static void
 report(testing *t, const claim_experiment *e)
 {
-    t->reproduced += e->reproduced != 0;
     t->unexplained += !e->reproduced && e->claim->reason == NULL;
     if (t->all)
         claim_print_line(stdout, e);
@@ -124,8 +123,6 @@ test_claims(testing *t, const claim *claims, size_t count)
     }
     if (tested < count)
         succeeds(t, p2p_fail(P2P_EIO, "stopped after %zu of %zu claims", tested, count));
-    else if (count > 1)
-        printf("\n%zu of %zu claims are reproduced\n", t->reproduced, count);
     if (t->output != NULL && succeeds(t, output_commit(&t->table)))
         printf("results: %s\n", t->table.path);
 }

@@ -229,6 +229,6 @@ tune_report_notices(const tuner *search)
                 best->message.s);
     if (best != NULL && strncmp(best->choice.method.s, "newton", 6) == 0)
         fprintf(stderr,
-                "p2popt %s: notice: the nodes send Hessians, which reveal more about their rows than gradients\n",
+                "p2popt %s: notice: Hessians can reveal all rows of a small site, and other methods reveal rows too\n",
                 name);
 }
