@@ -60,6 +60,7 @@ once = \
 	%D%/swarm/control.sh \
 	%D%/swarm/attackers.sh \
 	%D%/swarm/resume.sh \
+	%D%/swarm/changed_inputs.sh \
 	%D%/swarm/folders.sh \
 	%D%/swarm/hospitals.sh \
 	%D%/swarm/addresses.sh \

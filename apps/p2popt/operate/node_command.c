@@ -523,7 +523,8 @@ write_results(node_run *run, const node_outcome *outcome)
 static int
 conclude(node_run *run, p2p_status st)
 {
-    const node_outcome outcome = { running, run->swarm, &run->last, &run->failed, has_reached(run), run->estimate };
+    const double estimate = isnan(run->estimate) ? node_model_saved_estimate(running, &run->last) : run->estimate;
+    const node_outcome outcome = { running, run->swarm, &run->last, &run->failed, has_reached(run), estimate };
     const int failure = st == P2P_OK ? write_results(run, &outcome) : report_failure(run, st);
 
     if (st == P2P_OK)

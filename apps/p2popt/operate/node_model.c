@@ -73,14 +73,32 @@ node_model_explain(const node_outcome *o, FILE *out)
     close_solved(&s);
 }
 
+/* The kept data of the node, which are part of its checkpoints. */
+typedef struct {
+    double value, rounds;
+} kept_estimate;
+
+double
+node_model_saved_estimate(p2p_node *node, const p2p_report *last)
+{
+    kept_estimate kept;
+
+    if (last->resumed != last->round || p2p_node_kept(node, &kept, sizeof kept) != sizeof kept)
+        return NAN;
+    return kept.rounds == last->round ? kept.value : NAN;
+}
+
 /* A mean needs about one round for each edge of a path. Twice as many leave a margin. */
 double
 node_model_estimate(p2p_node *node, p2p_swarm *swarm, uint32_t round, double own_value)
 {
+    kept_estimate kept = { own_value, strtod(p2p_swarm_get(swarm, "rounds"), NULL) };
     const p2p_topology *topology;
 
     if (!isfinite(own_value) || p2p_swarm_topology(swarm, &topology) != P2P_OK ||
-        round + 2 * (p2p_topology_diameter(topology) + 1) < strtoull(p2p_swarm_get(swarm, "rounds"), NULL, 10))
+        round + 2 * (p2p_topology_diameter(topology) + 1) < kept.rounds ||
+        p2p_node_mean(node, &kept.value, 1) != P2P_OK)
         return NAN;
-    return p2p_node_mean(node, &own_value, 1) == P2P_OK ? own_value : NAN;
+    p2p_node_keep(node, &kept, sizeof kept);
+    return kept.value;
 }

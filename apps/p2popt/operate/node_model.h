@@ -23,5 +23,7 @@ void node_model_explain(const node_outcome *outcome, FILE *out);
  * shortly before the last round. Call this after each round until it returns a number instead of NaN.
  */
 double node_model_estimate(p2p_node *node, p2p_swarm *swarm, uint32_t round, double own_value);
+/** The estimate from the checkpoint of a run that has done all its rounds before this start; else NaN. */
+double node_model_saved_estimate(p2p_node *node, const p2p_report *last);
 
 #endif

@@ -32,6 +32,7 @@ struct p2pi_column_statistics {
     size_t nodes;
     p2pi_tree_reduce *children; /* their payloads */
     payload sum, result;
+    payload saved; /* the result of the run that resumes */
     int accepted;
     size_t *rows;
     neighbour of[];
@@ -54,6 +55,7 @@ static void
 forget_sums(p2pi_column_statistics *self)
 {
     p2pi_arena_destroy(&self->sum.arena);
+    p2pi_arena_destroy(&self->saved.arena);
     p2pi_tree_reduce_clear(self->children);
 }
 
@@ -248,12 +250,29 @@ p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own
     if ((st = compose(self, &self->sum, SUM, own)) != P2P_OK ||
         (st = p2pi_tree_reduce_combine(self->children, add_child, self)) != P2P_OK)
         return st;
+    if (p2pi_tree_is_root(self->node) && self->saved.arena != NULL)
+        return store(self, &self->result, self->saved.bytes, self->saved.len);
     if (p2pi_tree_is_root(self->node))
         return compose(self, &self->result, RESULT, self->sum.profile);
     return compose(self, &self->sum, SUM, self->sum.profile);
 }
 
 /* ---- the result */
+
+void *
+p2pi_column_statistics_memory(p2pi_column_statistics *self, size_t *len)
+{
+    *len = self->result.len;
+    return self->result.bytes;
+}
+
+p2p_status
+p2pi_column_statistics_resume(p2pi_column_statistics *self, const uint8_t *bytes, size_t len)
+{
+    if (len <= offset_of(self->nodes) || bytes[0] != RESULT)
+        return p2p_fail(P2P_EPROTO, "checkpoint: sums of columns: %zu bytes of an unknown form", len);
+    return store(self, &self->saved, bytes, len);
+}
 
 /* The first number for a node stays. A neighbour can therefore cause only one message for each node. */
 static void

@@ -31,6 +31,14 @@ p2pi_change p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi
 /** Add the profile of this node to those of its children, if all are there. P2P_EREFUSED names a difference. */
 p2p_status p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own);
 
+/** The result as bytes for a checkpoint, after p2pi_column_statistics_accept. */
+void *p2pi_column_statistics_memory(p2pi_column_statistics *self, size_t *len);
+/**
+ * Copy such bytes. The root of the tree then uses them instead of new sums. A resumed run thus keeps its scaling and
+ * its weights, even if sites have joined or were removed. P2P_EPROTO, P2P_ENOMEM.
+ */
+p2p_status p2pi_column_statistics_resume(p2pi_column_statistics *self, const uint8_t *bytes, size_t len);
+
 /** Send the messages that are due. */
 void p2pi_column_statistics_send(p2pi_column_statistics *self);
 

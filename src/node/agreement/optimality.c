@@ -49,6 +49,8 @@ struct p2pi_optimality {
     p2p_vec point, sum, work;
     uint8_t *role;  /* of each neighbour */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
+    int loaded;     /* the sum of the gradients is partly from a checkpoint */
+    int repeats;    /* the point is the solution of the run that resumes */
     struct {
         p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
     } of[];
@@ -98,8 +100,10 @@ p2pi_optimality_clear(p2pi_optimality *self)
 void
 p2pi_optimality_reset(p2pi_optimality *self)
 {
-    if (self != NULL)
-        self->s->wave = self->s->unsent = self->s->adding = 0;
+    if (self == NULL)
+        return;
+    self->s->wave = self->s->unsent = self->s->adding = 0;
+    self->repeats = 0;
 }
 
 /* ---- messages */
@@ -202,6 +206,26 @@ is_ending(const p2pi_optimality *self)
     return self->s->wave == SCHEDULE && ends_run(self, &self->s->schedule);
 }
 
+void
+p2pi_optimality_resume(p2pi_optimality *self)
+{
+    if (self == NULL)
+        return;
+    if (is_ending(self)) {
+        p2pi_optimality_reset(self);
+        self->repeats = self->s->has_point && self->s->schedule.delay == 0;
+    }
+    self->loaded = self->s->wave == GRADIENTS;
+    self->s->bound = self->s->schedule.bound = NAN;
+    self->s->nodes = 0;
+}
+
+int
+p2pi_optimality_repeats(const p2pi_optimality *self)
+{
+    return self != NULL && self->repeats;
+}
+
 static int
 wins(const p2pi_optimality *self, const schedule *p)
 {
@@ -221,6 +245,8 @@ adopt(p2pi_optimality *self, schedule p, uint32_t parent)
         s->bound = p.bound;
         s->nodes = p.nodes;
     }
+    if (s->wave == GRADIENTS && !ends_run(self, &p))
+        self->repeats = 0;
     s->schedule = p;
     s->schedule.parent = parent;
     s->wave = s->unsent = SCHEDULE;
@@ -280,7 +306,7 @@ conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
     self->met_for =
         !holds && b.error <= fmin(b.limit, self->node->values->tolerance) ? self->node->graph.changed_at : NAN;
     p2pi_check_record(&s->history, (double)s->copied, b.error / fmin(b.limit, self->node->values->tolerance));
-    lead(self, now, st == P2P_OK && holds ? b.error : NAN, delay_of(self, bits));
+    lead(self, now, st == P2P_OK && holds && !self->loaded ? b.error : NAN, delay_of(self, bits));
     return st;
 }
 
@@ -299,6 +325,7 @@ static p2p_status
 evaluate(p2pi_optimality *self, p2p_view point, p2p_view x)
 {
     p2p_vec_copy(self->point, point);
+    self->loaded = 0;
     begin_sum(self, GRADIENTS);
     self->s->unsent = POINT;
     return p2pi_evidence_of(self->problem, p2p_view_of(self->point), x, self->sum, &self->s->evidence);
@@ -325,6 +352,10 @@ take_mean(p2pi_optimality *self, p2p_view x)
 {
     p2p_status st;
 
+    if (self->repeats) {
+        p2p_vec_copy(self->sum, p2p_view_of(self->point));
+        return evaluate(self, p2p_view_of(self->sum), x);
+    }
     p2p_vec_scale(self->sum, 1 / self->s->evidence.nodes);
     st = p2p_problem_prox(self->problem, FLT_MIN, self->sum);
     return st == P2P_OK ? evaluate(self, p2p_view_of(self->sum), x) : st;
@@ -383,7 +414,7 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     if (st == P2P_OK && completes(self))
         return s->wave == ITERATES ? take_mean(self, x) : conclude(self, now, bits);
     if (s->wave == NO_WAVE)
-        lead(self, now, NAN, delay_of(self, bits));
+        lead(self, now, NAN, self->repeats ? 0 : delay_of(self, bits));
     else if (s->wave != SCHEDULE && s->hops - s->copied > 4 * ((uint64_t)self->node->graph.diameter + 1))
         lead(self, now, NAN, 0);
     return st;

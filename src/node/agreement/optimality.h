@@ -29,6 +29,13 @@ void p2pi_optimality_clear(p2pi_optimality *self);
 void p2pi_optimality_reset(p2pi_optimality *self);
 /** The state for a checkpoint. */
 void *p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes);
+/**
+ * Call this after the state was loaded. No bound of a checkpoint counts. If the run had ended at its tolerance, the
+ * next check begins at once, and tests the same point. self may be NULL.
+ */
+void p2pi_optimality_resume(p2pi_optimality *self);
+/** Returns 1 until this check has failed. self may be NULL. */
+int p2pi_optimality_repeats(const p2pi_optimality *self);
 
 /** Call this before the first vector of a hop. `hop` counts from 0 in each round. */
 void p2pi_optimality_send(p2pi_optimality *self, size_t hop);

@@ -13,6 +13,18 @@
 
 #include <string.h>
 
+/* The layers are not known before the sites have pooled their columns. */
+static p2p_status
+add_written_compressor(p2pi_hello *hello, const p2pi_description *v)
+{
+    p2p_status st;
+
+    if ((st = p2pi_hello_add(hello, "compressor", "%s", v->compressor.s)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "granularity", "%s", v->granularity.s)) != P2P_OK)
+        return st;
+    return p2pi_hello_add(hello, "layer", "%s", v->layer.s);
+}
+
 /* A compressor must be opened to get its canonical spec. */
 static p2p_status
 add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
@@ -23,7 +35,7 @@ add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *prob
     p2p_status st;
 
     if (problem == NULL)
-        return p2pi_hello_add(hello, "compressor", "%s", node->values->compressor.s);
+        return add_written_compressor(hello, node->values);
     if ((st = p2pi_granular_compressor(node->values, problem, given)) != P2P_OK)
         return p2pi_swarm_blame(node->swarm, "layer", st);
     if (strcmp(given, P2P_COMPRESSOR_AUTO) == 0)
@@ -101,6 +113,8 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
         (st = p2pi_hello_add(hello, "seed", "%lld", (long long)v->seed)) != P2P_OK ||
         (st = p2pi_hello_add(hello, "draws", "%s", node->layout->draws)) != P2P_OK)
         return st;
+    if (!v->search && (st = p2pi_hello_add(hello, "search", "no")) != P2P_OK)
+        return st;
     if (v->state != 0 && (st = p2pi_hello_add(hello, "state", "%s", p2p_swarm_get(node->swarm, "state"))) != P2P_OK)
         return st;
     if (strcmp(v->channel.s, "none") != 0 && (st = add_spec(hello, node, P2P_FAMILY_CHANNEL, v->channel.s)) != P2P_OK)
@@ -136,7 +150,7 @@ add_window(p2pi_hello *hello, const p2p_problem *problem)
     return p2pi_hello_add(hello, "window", "%d", P2PI_WINDOW_BYTES);
 }
 
-/* Settings that may differ when a run resumes. */
+/* Settings that may differ when a run resumes. A checkpoint has its own digest of the data. */
 static p2p_status
 add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2p_data *data)
 {
@@ -148,8 +162,6 @@ add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2p_data *dat
         (st = p2pi_hello_add(hello, "data", "digest %016llx", (unsigned long long)data->whole->digest)) != P2P_OK)
         return st;
     if ((st = p2pi_hello_add(hello, "rounds", "%lld", (long long)v->rounds)) != P2P_OK)
-        return st;
-    if (!v->search && (st = p2pi_hello_add(hello, "search", "no")) != P2P_OK)
         return st;
     if (v->digest_every > 0 &&
         (st = p2pi_hello_add(hello, "digest-every", "%lld", (long long)v->digest_every)) != P2P_OK)
@@ -179,10 +191,10 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
     p2p_status st;
 
     memset(out, 0, sizeof *out);
-    if ((st = add_fixed(&out->hello, node, problem)) != P2P_OK)
+    if ((st = add_fixed(&out->hello, node, problem)) != P2P_OK || (st = add_layers(&out->hello, problem)) != P2P_OK)
         return st;
     out->run_id = p2pi_hello_fingerprint(&out->hello);
-    if ((st = add_layers(&out->hello, problem)) != P2P_OK || (st = add_window(&out->hello, problem)) != P2P_OK ||
+    if ((st = add_window(&out->hello, problem)) != P2P_OK ||
         (st = add_changeable(&out->hello, node->values, data)) != P2P_OK)
         return st;
     out->fingerprint = p2pi_hello_fingerprint(&out->hello);

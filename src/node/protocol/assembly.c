@@ -67,7 +67,8 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
     if (self->given.attack != NULL)
         p2pi_outbox_use_full_headers(outbox);
-    if ((st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id)) != P2P_OK)
+    if ((st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id)) != P2P_OK ||
+        (st = p2pi_recording_load_columns(self)) != P2P_OK)
         return st;
     return p2pi_signed_digests_open(&self->signed_digests, node, outbox, config->identity, byzantine);
 }

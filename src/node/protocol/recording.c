@@ -1,9 +1,12 @@
 #include "node/protocol/recording.h"
 
+#include "base/fail.h"
 #include "node/protocol/requests.h"
+#include "problem/problems.h"
 
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 static p2pi_traffic
 traffic_of(const p2pi_machine *self)
@@ -135,6 +138,33 @@ list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 }
 
 static const char kept_name[] = "kept data", options_name[] = "changed options", check_name[] = "optimality check";
+static const char columns_name[] = "sums of the columns";
+
+p2p_status
+p2pi_recording_load_columns(p2pi_machine *self)
+{
+    const size_t len = p2pi_checkpoints_extract(self->checkpoints, columns_name, NULL, 0);
+    uint8_t *bytes;
+    p2p_status st;
+
+    if (self->column_statistics == NULL || len == 0)
+        return P2P_OK;
+    if ((bytes = calloc(len, 1)) == NULL)
+        return p2pi_fail_memory("checkpoint", len);
+    p2pi_checkpoints_extract(self->checkpoints, columns_name, bytes, len);
+    st = p2pi_column_statistics_resume(self->column_statistics, bytes, len);
+    free(bytes);
+    return st;
+}
+
+static void
+list_columns(p2pi_machine *self, p2pi_checkpoints *list)
+{
+    size_t len;
+    void *bytes = p2pi_column_statistics_memory(self->column_statistics, &len);
+
+    p2pi_checkpoints_add(list, columns_name, bytes, len);
+}
 
 /* A run without a tolerance can resume one with a tolerance. It reads the state of the check, and does not use it. */
 static p2p_status
@@ -185,14 +215,18 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, copies *c)
                   self->option_changes != NULL ? p2pi_option_changes_write(self->option_changes, c->options) : 0);
     if (self->optimality != NULL)
         list_check(self, list);
+    if (self->column_statistics != NULL)
+        list_columns(self, list);
 }
 
+/* A finished run keeps its last checkpoint, so that each restart repeats the same check. */
 void
 p2pi_recording_save(p2pi_machine *self)
 {
     copies c;
 
-    if (!p2pi_checkpoints_due(self->checkpoints, self->end.reason) || self->run.activity > P2PI_RESTORING)
+    if (!p2pi_checkpoints_due(self->checkpoints, self->end.reason) || self->run.activity > P2PI_RESTORING ||
+        p2pi_optimality_repeats(self->optimality))
         return;
     list_all(self, self->checkpoints, &c);
     p2pi_checkpoints_save(self->checkpoints, is_whole(self));
@@ -210,6 +244,7 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
         return P2P_ENOMEM;
+    p2pi_checkpoints_bind(self->exports, self->given.problem->data); /* it has no files to refuse */
     list_all(self, self->exports, &c);
     return p2pi_checkpoints_write(self->exports, path);
 }
@@ -226,6 +261,9 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
         return st;
     list_state(self, self->checkpoints, &self->resumed.traffic);
     list_requests(self, self->checkpoints, options, len);
+    if (self->column_statistics != NULL)
+        p2pi_checkpoints_add(self->checkpoints, columns_name, NULL,
+                             p2pi_checkpoints_measure(self->checkpoints, round, columns_name));
     if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) > 0)
         st = list_check(self, self->checkpoints);
     if (st != P2P_OK || (st = p2pi_checkpoints_load(self->checkpoints, round)) != P2P_OK) {
@@ -233,5 +271,6 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
         return st;
     }
     self->node.round = self->resumed.round = round;
+    p2pi_optimality_resume(self->optimality);
     return len > 0 ? p2pi_requests_resume(self, options, len) : P2P_OK;
 }

@@ -246,12 +246,15 @@ curvature_of(const p2pi_machine *self, double *smoothness, double *convexity)
                : st;
 }
 
+/* A node refuses the checkpoints of other data only now, so that its bye tells the other nodes the reason. */
 static p2p_status
 own_constants(p2pi_machine *self, p2pi_numbers *out)
 {
     double smoothness = 0, convexity = 0;
-    const p2p_status st = curvature_of(self, &smoothness, &convexity);
+    p2p_status st = p2pi_checkpoints_bind(self->checkpoints, self->given.problem->data);
 
+    if (st == P2P_OK)
+        st = curvature_of(self, &smoothness, &convexity);
     *out = (p2pi_numbers){ P2PI_AGREED_DIGEST, { smoothness, -convexity, smoothness > 0 ? 0 : 1 } };
     out->values[P2PI_AGREED_DIAGONAL] = p2pi_problem_diagonal(self->given.problem);
     if (st == P2P_OK && (!isfinite(smoothness) || !isfinite(convexity)))

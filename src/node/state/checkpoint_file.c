@@ -132,11 +132,10 @@ check_file(const p2pi_checkpoint *self, const char *path, const uint8_t *bytes, 
     if (memcmp(sum, bytes + len - SUM, SUM) != 0)
         return p2p_fail(P2P_EPARSE, "%s: offset %zu: corrupted: the checksum does not match", path, len - SUM);
     if (field(bytes, AT_FINGERPRINT, 8) != self->fingerprint)
-        return p2p_fail(
-            P2P_EREFUSED,
-            "%s: offset %d: of a run with other settings: only rounds and tolerance may differ, not name, "
-            "method, compressor, aggregator, problem, topology, shard, batch, channel, seed or dtype",
-            path, AT_FINGERPRINT);
+        return p2p_fail(P2P_EREFUSED,
+                        "%s: offset %d: of a run with other settings: name, method, search, compressor, aggregator, "
+                        "problem, layers, topology, shard, batch, channel, seed and dtype must be unchanged",
+                        path, AT_FINGERPRINT);
     if (field(bytes, AT_NODE, 4) != self->node)
         return p2p_fail(P2P_EREFUSED, "%s: offset %d: of node %llu: expected node %u", path, AT_NODE,
                         (unsigned long long)field(bytes, AT_NODE, 4), (unsigned)self->node);
@@ -210,14 +209,14 @@ p2pi_checkpoint_decode(const p2pi_checkpoint *self, const char *path, const uint
     if (st == P2P_OK)
         *round = (uint32_t)field(bytes, AT_ROUND, 4);
     for (size_t i = 0; st == P2P_OK && i < self->count; i++)
-        if (self->parts[i].bytes > 0)
+        if (self->parts[i].data != NULL)
             memcpy(self->parts[i].data, found[i], self->parts[i].bytes);
     free(found);
     return st;
 }
 
 size_t
-p2pi_checkpoint_measure(const char *path, const char *name)
+p2pi_checkpoint_extract(const char *path, const char *name, void *out, size_t capacity)
 {
     size_t len, size = 0;
     stored_part part;
@@ -229,6 +228,8 @@ p2pi_checkpoint_measure(const char *path, const char *name)
     r = p2pi_reader_of(bytes, len);
     for (p2pi_read_bytes(&r, HEAD); size == 0 && next_part(&r, &part);)
         size = is_named(&part, name) ? part.bytes : 0;
+    if (size > 0 && size <= capacity)
+        memcpy(out, part.data, size);
     free(bytes);
     return size;
 }

@@ -19,7 +19,7 @@ enum { P2PI_CHECKPOINT_VERSION = 1 };
 /** An array that is state; its name and its size are the same in every start of the node. */
 typedef struct {
     const char *name;
-    void *data;
+    void *data; /* NULL: a load skips the part */
     size_t bytes;
 } p2pi_checkpoint_part;
 
@@ -53,8 +53,12 @@ p2p_status p2pi_checkpoint_load(const p2pi_checkpoint *self, const char *path, u
 /** The round of a file that is whole and of this swarm and node, whatever its parts. Errors as load. */
 p2p_status p2pi_checkpoint_look(const p2pi_checkpoint *self, const char *path, uint32_t *round);
 
-/** Bytes of a part in a file, which is not checked. 0: it has no such part, or cannot be read. */
-size_t p2pi_checkpoint_measure(const char *path, const char *name);
+/**
+ * Copy a part of a file, which is not checked, if it has at most `capacity` bytes.
+ *
+ * @return the bytes of the part; 0: the file has no such part, or cannot be read.
+ */
+size_t p2pi_checkpoint_extract(const char *path, const char *name, void *out, size_t capacity);
 
 /** PATH.previous. P2P_EIO: too long for a path. */
 enum { P2PI_CHECKPOINT_PATH = 4096 };

@@ -2,6 +2,7 @@
 
 #include "base/fail.h"
 #include "node/state/checkpoint_file.h"
+#include "node/state/rows_digest.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -12,6 +13,8 @@
 /* Index of the newest file of each kind. The previous file follows it. */
 enum { WHOLE, PARTIAL = 2, FILES = 4 };
 
+static const char digest_name[] = "digest of the rows";
+
 struct p2pi_checkpoints {
     const p2pi_node_state *node;
     uint32_t every;       /* rounds between checkpoints; 0: only at the end */
@@ -20,6 +23,8 @@ struct p2pi_checkpoints {
     uint64_t failures;    /* consecutive failures to write */
     char *path[FILES];
     uint32_t found[FILES]; /* round of each file at the start; 0: not usable */
+    int has_digest;
+    p2pi_rows_digest digest;
     p2pi_checkpoint file;
     p2pi_checkpoint_part *parts; /* of the file; the names are owned */
     int incomplete;              /* there was no memory for a part */
@@ -66,21 +71,21 @@ find_files(p2pi_checkpoints *self, const p2p_node_config *config)
 }
 
 p2pi_checkpoints *
-p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t run_id)
+p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t settings)
 {
-    return P2PI_COMPONENT(p2pi_checkpoints, node, .file = { .fingerprint = run_id, .node = node->rank });
+    return P2PI_COMPONENT(p2pi_checkpoints, node, .file = { .fingerprint = settings, .node = node->rank });
 }
 
 p2p_status
 p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const p2p_node_config *config,
-                      uint64_t run_id)
+                      uint64_t settings)
 {
     p2pi_checkpoints *self;
     p2p_status st;
 
     if (config->checkpoint == NULL)
         return config->resume ? p2p_fail(P2P_EINVAL, "to resume, a folder with checkpoints is needed") : P2P_OK;
-    if ((*out = self = p2pi_checkpoints_new(node, run_id)) == NULL)
+    if ((*out = self = p2pi_checkpoints_new(node, settings)) == NULL)
         return P2P_ENOMEM;
     self->every = config->checkpoint_every;
     if ((st = name_files(self, config->checkpoint, WHOLE)) != P2P_OK ||
@@ -89,6 +94,38 @@ p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const
     if (access(config->checkpoint, F_OK) != 0)
         return p2p_fail(P2P_EIO, "checkpoint folder %s is not found: create it first", config->checkpoint);
     return config->resume ? find_files(self, config) : P2P_OK;
+}
+
+static int
+has_same_rows(const p2pi_checkpoints *self, const char *path)
+{
+    p2pi_rows_digest saved;
+
+    return p2pi_checkpoint_extract(path, digest_name, &saved, sizeof saved) == sizeof saved &&
+           memcmp(&saved, &self->digest, sizeof saved) == 0;
+}
+
+/* A node that has joined a swarm with new rows may still have some files of its old rows. */
+p2p_status
+p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2p_data *data)
+{
+    const char *other = NULL;
+
+    if (self == NULL || data == NULL || self->has_digest)
+        return P2P_OK;
+    self->digest = p2pi_rows_digest_of(data);
+    self->has_digest = 1;
+    for (size_t i = FILES; i-- > 0;)
+        if (self->found[i] > 0 && !has_same_rows(self, self->path[i])) {
+            self->found[i] = 0;
+            other = self->path[i];
+        }
+    if (other == NULL || p2pi_checkpoints_newest(self) > 0)
+        return P2P_OK;
+    return p2p_fail(P2P_EREFUSED,
+                    "node %u: %s: the rows or columns have changed since this checkpoint: restore the data, or "
+                    "remove the checkpoints of all nodes to train again",
+                    self->node->rank, other);
 }
 
 /* ---- the list of arrays */
@@ -106,6 +143,15 @@ p2pi_checkpoints_add(void *user, const char *name, void *data, size_t bytes)
     else
         self->incomplete = 1;
     return self->incomplete ? p2pi_fail_memory("checkpoint", sizeof *parts) : P2P_OK;
+}
+
+/* p2pi_checkpoints_add also reports a lack of memory in earlier calls. */
+static p2p_status
+complete_list(p2pi_checkpoints *self)
+{
+    if (self->has_digest)
+        p2pi_checkpoints_add(self, digest_name, &self->digest, sizeof self->digest);
+    return p2pi_checkpoints_add(self, "failed edges", self->of, self->node->near.degree);
 }
 
 static void
@@ -172,7 +218,7 @@ p2pi_checkpoints_write(p2pi_checkpoints *self, const char *path)
 
     for (size_t i = 0; i < node->near.degree; i++)
         self->of[i] = node->edges[i].standing != P2PI_LIVE;
-    if ((st = p2pi_checkpoints_add(self, "failed edges", self->of, node->near.degree)) == P2P_OK)
+    if ((st = complete_list(self)) == P2P_OK)
         st = p2pi_checkpoint_save(&self->file, path, node->round);
     clear_list(self);
     return st;
@@ -260,7 +306,18 @@ p2pi_checkpoints_measure(const p2pi_checkpoints *self, uint32_t round, const cha
 {
     size_t which;
 
-    return find_round(self, round, &which) == P2P_OK ? p2pi_checkpoint_measure(self->path[which], name) : 0;
+    return find_round(self, round, &which) == P2P_OK ? p2pi_checkpoint_extract(self->path[which], name, NULL, 0) : 0;
+}
+
+size_t
+p2pi_checkpoints_extract(const p2pi_checkpoints *self, const char *name, void *out, size_t capacity)
+{
+    const uint32_t round = p2pi_checkpoints_newest(self);
+    size_t which;
+
+    if (round == 0 || find_round(self, round, &which) != P2P_OK)
+        return 0;
+    return p2pi_checkpoint_extract(self->path[which], name, out, capacity);
 }
 
 p2p_status
@@ -269,8 +326,7 @@ p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round)
     size_t which;
     p2p_status st = find_round(self, round, &which);
 
-    if (st == P2P_OK &&
-        (st = p2pi_checkpoints_add(self, "failed edges", self->of, self->node->near.degree)) == P2P_OK)
+    if (st == P2P_OK && (st = complete_list(self)) == P2P_OK)
         st = p2pi_checkpoint_load(&self->file, self->path[which], &self->last);
     clear_list(self);
     if (st != P2P_OK)

@@ -14,15 +14,23 @@
 typedef struct p2pi_checkpoints p2pi_checkpoints;
 
 /**
- * run_id identifies the run, regardless of its end.
+ * `settings` is the fingerprint of the settings that change the result.
  *
  * @return P2P_OK; P2P_EREFUSED: the files belong to another run; P2P_EIO: there is no file to resume from.
  */
 p2p_status p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const p2p_node_config *config,
-                                 uint64_t run_id);
+                                 uint64_t settings);
 
 /** Make a component without a folder, for p2pi_checkpoints_write. NULL: no memory. */
-p2pi_checkpoints *p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t run_id);
+p2pi_checkpoints *p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t settings);
+
+/**
+ * Bind all later checkpoints to the data of the node, and use only the files of these data. self may be NULL.
+ *
+ * @param data NULL: the library does not know the data.
+ * @return P2P_OK; P2P_EREFUSED: all files belong to other data.
+ */
+p2p_status p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2p_data *data);
 
 /** Add an array to the save or load that must follow, which also reports a lack of memory. self: a p2pi_checkpoints. */
 p2p_status p2pi_checkpoints_add(void *self, const char *name, void *data, size_t bytes);
@@ -45,6 +53,8 @@ p2p_status p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, 
 int p2pi_checkpoints_has(const p2pi_checkpoints *self, uint32_t round);
 /** Bytes of an array in the checkpoint of a round; 0: there is none. */
 size_t p2pi_checkpoints_measure(const p2pi_checkpoints *self, uint32_t round, const char *name);
+/** As p2pi_checkpoint_extract, from the newest checkpoint. Returns 0 if the node does not resume. */
+size_t p2pi_checkpoints_extract(const p2pi_checkpoints *self, const char *name, void *out, size_t capacity);
 /** Read the arrays from the checkpoint of a round. P2P_EIO: there is none. */
 p2p_status p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round);
 /** Returns 1 if the loaded checkpoint was written while the edge to this neighbour was down. */

@@ -97,6 +97,19 @@ START_TEST(the_newest_is_loaded)
 }
 END_TEST
 
+START_TEST(parts_may_stand_in_another_order)
+{
+    const p2pi_checkpoint_part rotated[] = { parts[2], parts[0], parts[1] };
+    p2pi_checkpoint other = ours;
+    uint32_t round = 0;
+
+    other.parts = rotated;
+    save(10);
+    ck_ok(p2pi_checkpoint_load(&other, path, &round));
+    expect(10);
+}
+END_TEST
+
 /* Every truncation and every changed byte; nothing is touched by what is refused. */
 START_TEST(spoilt_files_are_refused)
 {
@@ -150,7 +163,7 @@ START_TEST(files_of_other_runs_are_refused)
     save(10);
     other.fingerprint++;
     ck_assert_int_eq(p2pi_checkpoint_load(&other, path, &round), P2P_EREFUSED);
-    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "offset 16: of a run with other settings: only rounds and"));
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "offset 16: of a run with other settings: name, method"));
     other = ours;
     other.node = 4;
     ck_assert_int_eq(p2pi_checkpoint_load(&other, path, &round), P2P_EREFUSED);
@@ -196,6 +209,7 @@ checkpoint_suite(void)
 
     tcase_add_checked_fixture(tc, set_up, clear);
     tcase_add_test(tc, the_newest_is_loaded);
+    tcase_add_test(tc, parts_may_stand_in_another_order);
     tcase_add_test(tc, spoilt_files_are_refused);
     tcase_add_test(tc, the_previous_one_stays);
     tcase_add_test(tc, files_of_other_runs_are_refused);

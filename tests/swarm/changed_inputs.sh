@@ -1,0 +1,120 @@
+#!/bin/sh
+# A checkpoint is bound to the inputs of its run, and a finished run needs a new check.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+# table SEED ROWS
+table() {
+    awk -v s="$1" -v rows="$2" 'function draw() { s = s * 16807 % 2147483647; return s % 200 / 100 - 1 }
+        BEGIN { print "a,b,y,z"; while (rows--) { a = draw(); b = draw(); print a "," b "," (a + b > draw()) "," (a > 0) } }'
+}
+# edit FILE AWK-PROGRAM
+edit() { awk -F, -v OFS=, "$2" "$1" >edited && mv edited "$1"; }
+
+# ---- p2popt run
+
+run() {
+    "$P2POPT" run --nodes 3 --transport sim --quiet --data csv:label=y:t.csv --problem logistic:lambda=0.1 --method cold \
+        --rounds 10 --checkpoint saved "$@" >out 2>err
+}
+first_run() { rm -rf saved && table 1 30 >t.csv && run; }
+refused() {
+    reason=$1
+    shift
+    run --rounds 20 --resume "$@"
+    is $? 1 status && said err "$reason"
+}
+other_table() { first_run && edit t.csv "$1" && refused "the rows or columns have changed"; }
+check "a changed cell is refused" other_table 'NR == 30 { $1 += 1 } 1'
+check "a changed label is refused" other_table 'NR == 2 { $3 = 1 - $3 } 1'
+check "a further row is refused" other_table '1; END { print }'
+check "rows in another order are refused" other_table 'NR == 2 { first = $0; next } 1; NR == 3 { print first }'
+check "columns in another order are refused" other_table '{ print $2, $1, $3, $4 }'
+check "exchanged names of columns are refused" other_table 'NR == 1 { $1 = "b"; $2 = "a" } 1'
+other_data() { first_run && refused "the rows or columns have changed" --data "$1"; }
+check "another label column is refused" other_data csv:label=z:t.csv
+check "another scaling is refused" other_data csv:label=y,scale=standard:t.csv
+other_settings() { first_run && refused "of a run with other settings" "$@"; }
+for options in "--problem logistic:lambda=0.2" "--method choco" "--compressor sign" "--seed 2" "--shard shuffled" \
+    "--topology path" "--search no"; do
+    check "$options is refused" other_settings $options
+done
+other_weights() {
+    first_run && rm -r saved && run --problem logistic:lambda=0.1,weights=nodes &&
+        refused "of a run with other settings" --problem logistic:lambda=0.1,weights=samples
+}
+check "other weights are refused" other_weights
+same_result() {
+    first_run && tr , ';' <t.csv >copy.csv &&
+        run --resume --rounds 20 --data csv:label=y:copy.csv --transport ipc --round-timeout 99 --connect-timeout 99 \
+            --report-every 3 && said out "20 rounds"
+}
+check "another file name, separator, transport, timeout, report interval and limit are accepted" same_result
+
+# ---- p2popt node
+
+describe() {
+    "$P2POPT" init --nodes 3 --output swarm --force --shard own --data csv:label=y,scale=standard:t.csv --method cold \
+        --problem logistic:lambda=0.01,intercept=yes,weights=samples "$@" >hints 2>&1 &&
+        sed -i "s|tcp://127.0.0.1:|ipc://$work/|" swarm/swarm.yaml
+}
+# sites STATUS: start all sites as the unit of systemd does, and wait for this status of each.
+sites() {
+    rm -f ./?/model.json
+    pids=
+    for rank in 0 1 2; do
+        (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --rank $rank --output . --checkpoint saved \
+            --certificate ../swarm/node-$rank.cert_secret --resume-if-any >log 2>&1) &
+        pids="$pids $!" started="$started $!"
+    done
+    for pid in $pids; do
+        ends "$pid" 120
+        is "$status" "$1" status || { cat ./?/log; return 1; }
+    done
+    started=
+}
+new_sites() {
+    rm -rf 0 1 2 && mkdir 0 1 2 && table 1 60 >0/t.csv && table 2 30 >1/t.csv && table 3 16 >2/t.csv &&
+        describe "$@" && sites 0
+}
+all_have() { cmp "$1" 0/model.json && cmp "$1" 1/model.json && cmp "$1" 2/model.json; }
+model() { json "$1" <0/model.json; }
+
+restarted() {
+    new_sites --tolerance 1e-10 && rounds=$(model rounds) && coefficients=$(model coefficients) && sites 0 &&
+        is "$(model reached) $(model coefficients)" "true $coefficients" result &&
+        [ "$(model rounds)" -gt "$rounds" ] && cp 0/model.json second.json || return 1
+    for _ in 1 2 3 4 5; do
+        sites 0 && all_have second.json || return 1
+    done
+}
+check "a finished run checks its solution again, and each restart gives the same model at all sites" restarted
+new_keys() {
+    describe --tolerance 1e-10 --port-base 7100 --round-timeout 77 && sites 0 && said 0/log "resumes from round" &&
+        is "$(model coefficients)" "$coefficients" coefficients && cp 0/model.json second.json
+}
+check "other keys, endpoints and timeouts are accepted" new_keys
+
+changed_at() {
+    cp "$1/t.csv" original.csv && edit "$1/t.csv" "$2" && sites 1 || return 1
+    for rank in 0 1 2; do
+        said $rank/log "node $1: saved/node-$1.checkpoint: the rows or columns have changed" &&
+            [ ! -e $rank/model.json ] || return 1
+    done
+    cp original.csv "$1/t.csv" && sites 0 && all_have second.json
+}
+check "all sites learn that site 0 has other labels, and resume with its old table" changed_at 0 'NR > 1 { $3 = 1 - $3 } 1'
+check "all sites learn that site 2 has other numbers" changed_at 2 'NR == 2 { $1 += 1 } 1'
+only_one_begins_anew() {
+    edit 2/t.csv 'NR > 1 { $3 = 1 - $3 } 1' && rm -r 2/saved && sites 1 && [ ! -e 0/model.json ] &&
+        rm -r 0/saved 1/saved && sites 0 && is "$(model reached)" true reached && ! cmp 0/model.json second.json
+}
+check "new rows at one site need a new run at all sites" only_one_begins_anew
+
+all_rounds() {
+    new_sites --rounds 30 && mkdir first && for rank in 0 1 2; do cp $rank/model.json first/$rank.json; done
+    for _ in 1 2 3 4 5; do
+        sites 0 && for rank in 0 1 2; do diff first/$rank.json $rank/model.json || return 1; done || return 1
+    done
+}
+check "a run that has done all its rounds writes the same files again" all_rounds
+plan
