@@ -68,6 +68,7 @@ once = \
 	%D%/swarm/families.sh \
 	%D%/swarm/status.sh \
 	%D%/swarm/daemon.sh \
+	%D%/swarm/endings.sh \
 	%D%/swarm/own_data.sh \
 	%D%/swarm/admit.sh \
 	%D%/swarm/digits.sh \

@@ -41,7 +41,7 @@ together() {
 entries() { tail -c 64 "$1" | od -An -v -w8 -tf8; }
 # The sites make 600 rounds together, stop on request, and have the result of a run without faults.
 succeeds() {
-    together 30 && kill -INT $pid0 || return 1
+    together 30 && "$P2POPT" stop control-0 >/dev/null || return 1
     "$P2POPT" run --nodes 3 --topology ring --method cold --problem quadratic:dim=8 --rounds 1000 --transport sim --quiet \
         --output ideal >ideal.out && entries ideal/solution.npy >optimum || return 1
     for rank in 0 1 2; do

@@ -27,6 +27,7 @@ p2popt_SOURCES = \
 	%D%/operate/probe_command.c \
 	%D%/operate/service_notify.c %D%/operate/service_notify.h \
 	%D%/operate/status_command.c \
+	%D%/operate/stop_command.c \
 	%D%/operate/status_page.c %D%/operate/status_page.h \
 	%D%/plot/curve_chart.c %D%/plot/curve_chart.h \
 	%D%/plot/curve_set.c %D%/plot/curve_set.h \

@@ -343,7 +343,8 @@ P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *even
 P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
 
 /**
- * Ask all nodes to end after the same round. Signal handlers and other threads may call this function at any time.
+ * Ask all nodes to end after the same round. Their logs name this node. A node that has lost its neighbours ends
+ * alone. Signal handlers and other threads may call this function at any time.
  *
  * If the aggregator tolerates Byzantine nodes, only the nodes that are asked end. They end after the same round if all
  * are asked within a second.
@@ -355,6 +356,7 @@ P2P_API void p2p_node_stop(p2p_node *self);
  * handlers and other threads may call this function at any time.
  *
  * If the node has waited for the vector of a neighbour for a second, it ends within the round, without a checkpoint.
+ * Before the first round, it ends at once, and the other nodes wait for its restart.
  */
 P2P_API void p2p_node_leave(p2p_node *self);
 

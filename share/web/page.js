@@ -8,6 +8,7 @@ const ENDS = {
   tolerance: ['reached', 'Tolerance met'],
   rounds: ['over', 'All rounds done'],
   stopped: ['over', 'Stopped'],
+  left: ['over', 'Left the swarm'],
   failed: ['failed', 'Failed'],
   closed: ['silent', 'Disconnected'],
 };

@@ -15,6 +15,7 @@ libcore_la_SOURCES += \
 	%D%/agreement/optimality.c %D%/agreement/optimality.h \
 	%D%/agreement/option_changes.c %D%/agreement/option_changes.h \
 	%D%/agreement/start_values.c %D%/agreement/start_values.h \
+	%D%/agreement/stop_notice.c %D%/agreement/stop_notice.h \
 	%D%/agreement/termination.c %D%/agreement/termination.h \
 	%D%/agreement/tree_reduce.c %D%/agreement/tree_reduce.h \
 	%D%/byzantine/ballot.h \

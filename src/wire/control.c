@@ -309,7 +309,7 @@ p2pi_edge_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_edge *out)
 }
 
 size_t
-p2pi_missing_write(uint8_t *out, uint32_t rank)
+p2pi_rank_write(uint8_t *out, uint32_t rank)
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
@@ -318,14 +318,14 @@ p2pi_missing_write(uint8_t *out, uint32_t rank)
 }
 
 p2p_status
-p2pi_missing_read(const uint8_t *bytes, size_t len, size_t nodes, uint32_t *rank)
+p2pi_rank_read(const uint8_t *bytes, size_t len, size_t nodes, uint32_t *rank)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
     *rank = (uint32_t)p2pi_read_uint(&r, 4);
     if (*rank >= nodes)
-        return p2p_fail(P2P_EPROTO, "missing node %u: expected 0 to %zu", *rank, nodes - 1);
-    return finished(&r, "missing");
+        return p2p_fail(P2P_EPROTO, "notice of node %u: expected 0 to %zu", *rank, nodes - 1);
+    return finished(&r, "notice of a node");
 }
 
 size_t

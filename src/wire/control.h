@@ -116,9 +116,9 @@ typedef struct {
 size_t p2pi_edge_write(uint8_t *out, const p2pi_edge *edge);
 p2p_status p2pi_edge_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_edge *out);
 
-/** MISSING: the rank of a node. */
-size_t p2pi_missing_write(uint8_t *out, uint32_t rank);
-p2p_status p2pi_missing_read(const uint8_t *bytes, size_t len, size_t nodes, uint32_t *rank);
+/** MISSING, STOP: the rank of a node. */
+size_t p2pi_rank_write(uint8_t *out, uint32_t rank);
+p2p_status p2pi_rank_read(const uint8_t *bytes, size_t len, size_t nodes, uint32_t *rank);
 
 /** SKIP: the nodes do round `to` instead of round `at`. */
 typedef struct {

@@ -36,6 +36,7 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_MODEL_SYNC] = "model-sync",
     [P2PI_COLUMNS] = "columns",
     [P2PI_MISSING] = "missing",
+    [P2PI_STOP] = "stop",
 };
 
 const char *

@@ -19,7 +19,7 @@ runs() { wait_for 60 grep -q "the rounds begin" 0.log; }
 
 node 0 --report-every 20
 first=$pid
-node 1
+node 1 --control control
 second=$pid
 
 rotated() {
@@ -29,32 +29,31 @@ rotated() {
 }
 check "SIGHUP opens the log again" rotated
 orderly() {
-    kill -INT $second
+    "$P2POPT" stop control >stop.out && said stop.out "control: node 1 stops the swarm" || return 1
     for pid in $first $second; do
         ends $pid 60
         is "$status" 0 status || return 1
     done
-    said 0.out "stopped after round"
+    said 0.out "stopped after round" && said 0.log "node 1 has asked the swarm to stop" &&
+        said 1.log "node 1 has asked the swarm to stop"
 }
-check "SIGINT at one node ends the swarm in order, with exit status 0" orderly
+check "p2popt stop at one node ends the swarm in order, and all logs name that node" orderly
 
-# A neighbour that stands still: nobody can come to an orderly end before it counts as lost.
+# The neighbour stands still, so the node cannot complete its round.
 twice() {
     sed -i 's/^round-timeout:.*/round-timeout: 60/' swarm.yaml
     rm 0.log
-    node 0
+    node 0 --output "twice-$1"
     first=$pid
     node 1
-    runs && kill -STOP $pid || return 1
-    before=$(caught)
-    kill -INT $first && wait_for 60 eval '[ "$(caught)" != "$before" ]' && kill -"$1" $first
+    wait_for 60 grep -q "Z round" 0.log && kill -STOP $pid || return 1
+    kill -INT $first && kill -"$1" $first
     ends $first 30
     kill -KILL $pid
-    is "$status" "$2" status
+    is "$status" 0 status && said 0.out "left the swarm after round" && test -s "twice-$1/model.json"
 }
-caught() { grep SigCgt "/proc/$first/status"; }
-check "a second signal ends a node at once" twice INT 130
-check "another one does, too" twice TERM 143
+check "a second signal does not cost the model" twice INT
+check "nor does another one" twice TERM
 
 # ended OPTION...: two nodes do 20 rounds, node 0 with the options; $status is its exit status.
 ended() {

@@ -8,8 +8,8 @@ sed -i "s|tcp://127.0.0.1:|ipc://$work/|" swarm/swarm.yaml
 
 # node RANK [OPTION]...: start a node. $pidRANK is its process.
 node() {
-    "$P2POPT" node --swarm swarm/swarm.yaml --certificate swarm/node-$1.cert_secret --output site$1 --rank "$@" \
-        >$1.out 2>$1.err &
+    "$P2POPT" node --swarm swarm/swarm.yaml --certificate swarm/node-$1.cert_secret --output site$1 \
+        --control control-$1 --rank "$@" >$1.out 2>$1.err &
     eval "pid$1=$!"
     started="$started $!"
 }
@@ -33,7 +33,7 @@ in_json() {
 }
 
 lose_last_node || exit 99
-kill -TERM $pid0
+"$P2POPT" stop control-0 >stop.out
 check "a node three edges away names the site, and exits with 1" names 0 $pid0 1 "from round"
 check "--allow-missing changes only the status" names 1 $pid1 0 "from round"
 check "the JSON object names the site" in_json
@@ -44,7 +44,7 @@ in_model() {
 check "the model file names the site" in_model
 
 lose_last_node && node 3 && wait_for 60 grep 'in reach again' 0.err || exit 99
-kill -TERM $pid0
+"$P2POPT" stop control-0 >stop.out
 check "a site that has rejoined is named with its rounds" names 0 $pid0 1 rounds
 check "this site names itself" names 3 $pid3 1 rounds
 
@@ -62,7 +62,7 @@ cp -f robust/* swarm/ && sed -i "s|tcp://127.0.0.1:|ipc://$work/robust-|" swarm/
 ends $pid1 60
 ends $pid2 60
 lose_last_node || exit 99
-kill -TERM $pid0 $pid1 $pid2
+"$P2POPT" stop control-0 control-1 control-2 >stop.out
 ends $pid0 60
 check "a robust aggregator does not hide a failed site" is "$status" 1 status
 

@@ -192,7 +192,7 @@ back() {
     kill -9 $second
     node 1 && second=$pid
     wait_for 60 grep -q "node 0 is back" 1.err && wait_for 60 grep -q "node 2 is back" 1.err || return 1
-    kill -TERM $pid
+    "$P2POPT" stop control-1 >stop.out
     for pid in $first $second $third; do
         ends $pid 60
         is "$status" 0 "status of a node" || return 1
@@ -213,7 +213,7 @@ node() {
     shift
     "$P2POPT" node --swarm swarm.yaml --rank "$rank" --allow-missing \
         --certificate "s/node-$rank.cert_secret" --checkpoint back \
-        --checkpoint-every 100 "$@" >"$rank.out" 2>"$rank.err" &
+        --checkpoint-every 100 --control "control-$rank" "$@" >"$rank.out" 2>"$rank.err" &
     pid=$!
     started="$started $pid"
 }

@@ -87,11 +87,11 @@ taken() {
 }
 check "a control socket in use is not taken over" taken
 orderly() {
-    kill -TERM $middle
+    "$P2POPT" stop node-1 || return 1
     ends $middle 60
     is "$status" 0 status && [ ! -e node-1 ]
 }
-check "SIGTERM ends the swarm in order, and the socket is gone" orderly
+check "p2popt stop ends the swarm in order, and the socket is gone" orderly
 nobody() {
     "$P2POPT" status node-1 2>nobody.err
     is $? 1 status && said nobody.err "node-1: no node answers: No such file or directory"

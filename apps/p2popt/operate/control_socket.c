@@ -18,8 +18,7 @@
 enum { REQUEST_MOST = 4096, PATIENCE = 5 /* seconds that either side waits for the other */ };
 
 struct control_socket {
-    p2p_node *node;
-    const char *description;
+    controlled_node subject;
     int fd;
     struct sockaddr_un at;
     pthread_t thread;
@@ -60,11 +59,11 @@ static json_t *
 admit(const control_socket *self)
 {
     p2p_swarm *swarm;
-    p2p_status st = p2p_swarm_read(&swarm, self->description);
+    p2p_status st = p2p_swarm_read(&swarm, self->subject.description);
     json_int_t keys = 0, places;
 
     if (st == P2P_OK)
-        st = p2p_node_admit(self->node, swarm);
+        st = p2p_node_admit(self->subject.node, swarm);
     if (st != P2P_OK) {
         p2p_swarm_destroy(&swarm);
         return json_pack("{s:s}", "error", p2p_last_error());
@@ -77,15 +76,24 @@ admit(const control_socket *self)
 }
 
 static json_t *
+stop(const control_socket *self)
+{
+    p2p_node_stop(self->subject.node);
+    return json_pack("{s:I, s:b}", "rank", (json_int_t)self->subject.rank, "robust", self->subject.robust);
+}
+
+static json_t *
 respond(const control_socket *self, const json_t *request)
 {
     const char *what = json_string_value(json_object_get(request, "ask"));
 
     if (what != NULL && strcmp(what, "status") == 0)
-        return node_health_json(self->node);
+        return node_health_json(self->subject.node);
     if (what != NULL && strcmp(what, "admit") == 0)
         return admit(self);
-    return json_pack("{s:s}", "error", "unknown request: expected status or admit");
+    if (what != NULL && strcmp(what, "stop") == 0)
+        return stop(self);
+    return json_pack("{s:s}", "error", "unknown request: expected status, admit or stop");
 }
 
 /* One line in, one line out. */
@@ -157,7 +165,7 @@ open_socket(control_socket *self)
 }
 
 p2p_status
-control_socket_new(control_socket **out, p2p_node *node, const char *description, const char *path)
+control_socket_new(control_socket **out, controlled_node subject, const char *path)
 {
     control_socket *self = calloc(1, sizeof *self);
     sigset_t all, before;
@@ -167,8 +175,7 @@ control_socket_new(control_socket **out, p2p_node *node, const char *description
     *out = NULL;
     if (self == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for a control socket");
-    self->node = node;
-    self->description = description;
+    self->subject = subject;
     self->fd = -1;
     if ((st = address_of(path, &self->at)) == P2P_OK && (st = open_socket(self)) == P2P_OK) {
         /* Signals are for the node's thread. */

@@ -1,5 +1,5 @@
 /*
- * A local socket through which the owner of a running node reads its status and updates its members.
+ * A local socket through which the owner of a running node reads its status, updates its members and stops it.
  * A request is a line of JSON, the answer another; only processes of the same user, or of root, are answered.
  */
 #ifndef CONTROL_SOCKET_H
@@ -10,13 +10,20 @@
 
 typedef struct control_socket control_socket;
 
+/** The node behind a socket. Everything is borrowed. */
+typedef struct {
+    p2p_node *node;
+    size_t rank;
+    const char *description; /* the file of the swarm description, for "admit" */
+    int robust;              /* 1: the aggregator tolerates Byzantine nodes, so "stop" ends only this node */
+} controlled_node;
+
 /**
  * Answer on a thread of its own until it is destroyed, which must be before the node is.
  *
- * @param description the file of the swarm's description, for "admit"; borrowed.
  * @return P2P_OK; P2P_EIO.
  */
-p2p_status control_socket_new(control_socket **out, p2p_node *node, const char *description, const char *path);
+p2p_status control_socket_new(control_socket **out, controlled_node subject, const char *path);
 void control_socket_destroy(control_socket **self);
 
 /**

@@ -74,9 +74,7 @@ typedef struct {
 
 static p2p_node *volatile running;
 static const node_run *volatile reading; /* set while the node is made, which reads its data */
-
-static const int ends[] = { SIGINT, SIGTERM, SIGHUP };
-enum { ENDS = sizeof ends / sizeof *ends };
+static volatile sig_atomic_t has_rounds; /* the rounds have begun, so there is a model to lose */
 
 /* Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. */
 static void
@@ -91,31 +89,38 @@ end_while_reading(const node_run *run)
     _exit(json_print_stopped() && told && !run->missed ? EXIT_OK : EXIT_RUN);
 }
 
+/* p2popt run owns all its nodes, and sends the signal to each of them. */
 static void
-on_signal(int number)
+on_signal_of_run(int number)
 {
     (void)number;
     if (reading != NULL)
         end_while_reading(reading);
-    if (running != NULL)
-        p2p_node_stop(running);
+    p2p_node_stop(running);
 }
 
-/* The next signal finds the usual action again, whichever of them it is. */
+/* A site leaves, and the others continue. Tools such as timeout(1) send two signals, which must not cost the model. */
 static void
-on_first_signal(int number)
+on_signal(int number)
 {
-    for (size_t i = 0; i < ENDS; i++)
-        signal(ends[i], SIG_DFL);
-    on_signal(number);
+    static volatile sig_atomic_t signalled;
+
+    if (reading != NULL)
+        end_while_reading(reading);
+    if (signalled && !has_rounds) {
+        signal(number, SIG_DFL);
+        raise(number);
+    }
+    signalled = 1;
+    p2p_node_leave(running);
 }
 
-/* The first one ends the run orderly. Under `run`, a second one is its affair; a log file takes SIGHUP for itself. */
+/* A log file takes SIGHUP for itself. */
 static void
 catch_signals(const node_run *run)
 {
     const int under_run = run->report_fd >= 0;
-    struct sigaction action = { .sa_handler = under_run ? on_signal : on_first_signal };
+    struct sigaction action = { .sa_handler = under_run ? on_signal_of_run : on_signal };
     sigset_t mask;
 
     sigaction(SIGTERM, &action, NULL);
@@ -195,6 +200,7 @@ on_round(void *user, uint32_t round)
 {
     node_run *run = user;
 
+    has_rounds = 1;
     service_works();
     if (run->report_fd >= 0 || p2p_node_data(running) == NULL)
         return;
@@ -262,7 +268,7 @@ static const command_option options[] = {
     ALLOW_MISSING_OPTION(OPTION_ALLOW_MISSING),
     { "log", OPTION_LOG, "FILE", "log file instead of standard error; SIGHUP reopens it" },
     { "log-level", OPTION_LOG_LEVEL, "LEVEL", "error, warning, notice or debug [notice]" },
-    { "control", OPTION_CONTROL, "FILE", "socket for p2popt status and admit, for this user only" },
+    { "control", OPTION_CONTROL, "FILE", "socket for p2popt status, stop and admit, for this user only" },
     { "metrics-listen", OPTION_METRICS_LISTEN, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" },
     WEB_OPTION(OPTION_WEB),
     { "byzantine", OPTION_BYZANTINE, "ATTACK[@NODES]", "run an attack at this node or the named nodes, for tests" },
@@ -393,7 +399,8 @@ print_json(const node_run *run)
 static void
 print_summary(const node_run *run)
 {
-    static const char *const ends[] = { "", "all rounds done", "tolerance reached", "stopped", "failed" };
+    static const char *const ends[] = { "",        "all rounds done", "tolerance reached",
+                                        "stopped", "failed",          "left the swarm" };
 
     printf("%s%s after round %u: %s sent, %s", ends[p2p_node_end(running)],
            run->missed && run->last.checked == 0 ? ", suboptimality unknown," : "", (unsigned)run->last.round,
@@ -418,11 +425,13 @@ report_early_end(const node_run *run)
 static p2p_status
 open_doors(node_run *run, p2p_node *node)
 {
+    const controlled_node subject = { node, (size_t)run->rank, run->description,
+                                      p2p_swarm_tolerated(run->swarm) > 0 };
     char where[96], line[160];
     p2p_status st = P2P_OK;
 
     if (run->control != NULL)
-        st = control_socket_new(&run->socket, node, run->description, run->control);
+        st = control_socket_new(&run->socket, subject, run->control);
     if (st != P2P_OK || run->metrics_listen == NULL)
         return st;
     if ((st = metrics_server_new(&run->server, node, run->metrics_listen, where, sizeof where)) == P2P_OK) {

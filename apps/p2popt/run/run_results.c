@@ -83,7 +83,7 @@ run_keep_rounds(FILE *out, const char *path, uint32_t last)
 const char *
 run_end_name(p2p_end end)
 {
-    static const char *const names[] = { "failed", "rounds", "tolerance", "stopped", "failed" };
+    static const char *const names[] = { "failed", "rounds", "tolerance", "stopped", "failed", "left" };
 
     return names[end];
 }

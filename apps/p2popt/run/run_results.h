@@ -27,7 +27,7 @@ typedef struct {
 /** 1 or 0; -1 if there is no tolerance. */
 int run_reached(const run_outcome *outcome);
 
-/** "rounds", "tolerance", "stopped" or "failed". */
+/** "rounds", "tolerance", "stopped", "failed" or "left". */
 const char *run_end_name(p2p_end end);
 
 /** The object of one line of run.jsonl. */

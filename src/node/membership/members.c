@@ -285,8 +285,10 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
     self->paused_at = NAN;
     if (bye->reason[0] && p2pi_doubted(self->node) > 0)
         snprintf(self->edges[i].why, P2PI_WHY, "it has ended, and claims \"%.170s\"", bye->reason);
+    else if (bye->reason[0])
+        p2pi_members_explain(self, i, bye->reason);
     else
-        p2pi_members_explain(self, i, bye->reason[0] ? bye->reason : "it has ended");
+        p2pi_members_explain(self, i, bye->end == P2P_END_LEFT ? "it has left" : "it has ended");
     if (self->edges[i].standing == P2PI_ABSENT)
         self->edges[i].standing = P2PI_DEPARTED;
     for (size_t k = 0; k < self->node->near.degree; k++)
@@ -311,18 +313,27 @@ p2pi_members_paused(const p2pi_members *self)
     return !isnan(self->paused_at);
 }
 
+/* A site leaves when its machine reboots, and a program also leaves after an exception. */
+static int
+may_return(const p2pi_members *self, size_t i)
+{
+    const p2pi_standing standing = self->edges[i].standing;
+
+    return standing == P2PI_ABSENT || (standing == P2PI_DEPARTED && p2pi_has_left(self->node, i));
+}
+
 p2p_status
-p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int awaits_root, int logs)
+p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int logs)
 {
     const p2pi_node_state *node = self->node;
     const double timeout = node->values->connect_timeout;
     char failed[P2PI_WHY_ALL] = "";
-    int can_rejoin = awaits_root && p2pi_members_all_left(self);
+    int can_rejoin = 0;
 
     if (node->now - self->paused_at <= timeout)
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++) {
-        can_rejoin |= self->edges[i].standing == P2PI_ABSENT && !(ignored != NULL && ignored[node->near.peers[i]]);
+        can_rejoin |= may_return(self, i) && !(ignored != NULL && ignored[node->near.peers[i]]);
         p2pi_text_append(failed, sizeof failed, "%snode %u: %s", i ? "; " : "", node->near.peers[i],
                          self->edges[i].why);
     }

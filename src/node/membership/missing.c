@@ -72,7 +72,7 @@ send_queue(p2pi_missing *self, size_t i)
         self->of[i] = 0;
     while (node->edges[i].standing == P2PI_LIVE && self->of[i] < self->count &&
            p2pi_outbox_control(self->outbox, i, P2PI_MISSING, node->round, bytes,
-                               p2pi_missing_write(bytes, self->queue[self->of[i]])))
+                               p2pi_rank_write(bytes, self->queue[self->of[i]])))
         self->of[i]++;
 }
 
@@ -107,7 +107,7 @@ p2pi_missing_take(p2pi_missing *self, const p2pi_node_message *message)
 
     if (node->tolerated == 0)
         return p2pi_because(P2PI_INVALID, "a notice of a missing node needs a robust aggregator");
-    if (p2pi_missing_read(message->payload, message->header.payload, p2p_swarm_size(node->swarm), &rank) != P2P_OK)
+    if (p2pi_rank_read(message->payload, message->header.payload, p2p_swarm_size(node->swarm), &rank) != P2P_OK)
         return P2PI_INVALID;
     if (rank == node->rank || !allocate(self) || self->records[rank].received)
         return P2PI_NO_CHANGE;

@@ -106,20 +106,21 @@ is_last_program(const p2pi_machine *self)
     return p2pi_has_own_loop(self) && !self->run.needs_root && p2pi_members_all_left(self->members);
 }
 
-/*
- * A Byzantine node does not wait for other Byzantine nodes. A node that has sent no vector is about to join. A program
- * also leaves after an exception, so its workers wait for a restart.
- */
+/* A Byzantine node does not wait for other Byzantine nodes. A node that has sent no vector is about to join. */
 int
 p2pi_changes_alone(p2pi_machine *self)
 {
     const unsigned char *ignored = self->given.attack != NULL ? self->given.role->is_byzantine : NULL;
-    const int awaits_root = p2pi_has_own_loop(self) && self->run.needs_root;
 
-    if (p2pi_members_live(self->members) > 0 || self->node.near.degree == 0 || is_last_program(self))
+    if (p2pi_members_live(self->members) > 0 || self->node.near.degree == 0)
+        return 0;
+    if (p2pi_ending_requested(self) != P2P_END_NONE) {
+        p2pi_ending_finish(self, p2pi_ending_requested(self));
+        return 1;
+    }
+    if (is_last_program(self))
         return 0;
     p2pi_changes_release(self);
-    p2pi_ending_ok(
-        self, p2pi_members_pause(self->members, ignored, awaits_root, p2pi_outbox_totals(self->outbox).sequence > 0));
+    p2pi_ending_ok(self, p2pi_members_pause(self->members, ignored, p2pi_outbox_totals(self->outbox).sequence > 0));
     return 1;
 }

@@ -29,6 +29,7 @@
 #include "node/agreement/optimality.h"
 #include "node/agreement/option_changes.h"
 #include "node/agreement/start_values.h"
+#include "node/agreement/stop_notice.h"
 #include "node/agreement/termination.h"
 #include "node/agreement/tree_reduce.h"
 #include "node/byzantine/model_sync.h"
@@ -78,6 +79,7 @@ struct p2pi_machine {
     p2pi_start_values *start_values;
     p2pi_round_skip *round_skip;
     p2pi_termination termination;
+    p2pi_stop_notice *stop_notice;
     p2pi_checkpoints *checkpoints;
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
     p2pi_signed_digests *signed_digests;

@@ -35,12 +35,16 @@ send_bye(p2pi_machine *self)
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len;
 
+    /* Before the rounds, a bye would end the other nodes. They wait for a restart instead. */
+    if (self->end.reason == P2P_END_LEFT && self->node.phase < P2PI_RUNNING)
+        return;
     if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
         p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
     p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
     len = p2pi_bye_write(bytes, &bye);
     if (self->means != NULL)
         p2pi_means_send(self->means, 0);
+    p2pi_stop_notice_send(self->stop_notice, 1);
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (self->node.sessions[i].greeted)
             p2pi_outbox_control(self->outbox, i, P2PI_BYE, self->node.round, bytes, len);
@@ -93,9 +97,7 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
         self->end.message = status == P2P_OK ? NULL : strdup(p2p_last_error());
     }
     self->node.on_log = NULL;
-    /* Before the rounds, a bye would end the other nodes. They wait for a restart instead. */
-    if (status != P2P_OK || self->node.phase == P2PI_RUNNING)
-        send_bye(self);
+    send_bye(self);
     close_down(self);
 }
 
@@ -173,6 +175,7 @@ p2pi_ending_vote(p2pi_machine *self)
     const int exchanged = self->run.hops > 0 || self->node.near.degree == 0;
     const int robust = self->node.tolerated > 0, stop_requested = !isnan(self->end.requested_at);
 
+    p2pi_stop_notice_send(self->stop_notice, 0);
     p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && stop_requested,
                            stop_requested && (!robust || self->node.now - self->end.requested_at > 1),
                            graph->diameter);
@@ -191,31 +194,68 @@ p2pi_ending_due(const p2pi_machine *self)
 
 /* ---- requests and byes */
 
-/* No node can be in its rounds before this node has an engine, because the last agreement needs its numbers. */
-static int
-can_end_at_once(const p2pi_machine *self)
+p2p_end
+p2pi_ending_requested(const p2pi_machine *self)
 {
-    return self->engine == NULL || p2pi_members_paused(self->members);
+    if (!isnan(self->end.requested_at))
+        return P2P_END_STOPPED;
+    return self->end.leaves ? P2P_END_LEFT : P2P_END_NONE;
+}
+
+/* Returns 1 if the round has waited for a neighbour for longer than this. */
+static int
+is_held_up(const p2pi_machine *self, double seconds)
+{
+    const int waits = self->run.activity == P2PI_RESTORING ||
+                      (self->run.activity == P2PI_LISTENING && p2pi_inbox_waits(self->inbox, P2PI_NOBODY));
+
+    return waits && self->node.now - self->run.waits_since > seconds;
+}
+
+/*
+ * Returns 1 if a stopped node no longer tries to end after the same round as the others. No node can be in its rounds
+ * before this node has an engine, because the last agreement needs its numbers. A round waits long enough for a
+ * neighbour that must itself wait for the timeout of a failed node.
+ */
+static int
+stops_alone(const p2pi_machine *self)
+{
+    const p2pi_description *v = self->node.values;
+
+    if (self->node.phase < P2PI_RUNNING)
+        return self->engine == NULL || self->node.now - self->end.requested_at > v->round_timeout;
+    return is_held_up(self, 2 * fmax(v->round_timeout, v->round_timeout_most));
+}
+
+static int
+leaves_at_once(const p2pi_machine *self)
+{
+    return self->end.leaves && (self->node.phase < P2PI_RUNNING || is_held_up(self, 1));
+}
+
+void
+p2pi_ending_review(p2pi_machine *self)
+{
+    const p2p_end requested = p2pi_ending_requested(self);
+
+    if (requested == P2P_END_NONE)
+        return;
+    if (p2pi_members_paused(self->members) || leaves_at_once(self) ||
+        (requested == P2P_END_STOPPED && stops_alone(self)))
+        p2pi_ending_finish(self, requested);
+    self->mode->detect_end(self);
 }
 
 void
 p2pi_machine_stop(p2pi_machine *self, double now)
 {
     self->node.now = now;
-    if (!isnan(self->end.requested_at))
+    if (!isnan(self->end.requested_at) || self->node.phase == P2PI_ENDED)
         return;
     self->end.requested_at = now;
-    if (can_end_at_once(self))
-        p2pi_ending_finish(self, P2P_END_STOPPED);
-    self->mode->detect_end(self);
-}
-
-/* Returns 1 if the node has waited for a neighbour for more than a second. */
-static int
-is_held_up(const p2pi_machine *self)
-{
-    return self->run.activity == P2PI_LISTENING && p2pi_inbox_waits(self->inbox, P2PI_NOBODY) &&
-           self->node.now - self->run.waits_since > 1;
+    p2pi_stop_notice_request(self->stop_notice);
+    p2pi_stop_notice_send(self->stop_notice, 0);
+    p2pi_ending_review(self);
 }
 
 void
@@ -223,9 +263,7 @@ p2pi_machine_leave(p2pi_machine *self, double now)
 {
     self->node.now = now;
     self->end.leaves = 1;
-    if (can_end_at_once(self) || is_held_up(self))
-        p2pi_ending_finish(self, P2P_END_LEFT);
-    self->mode->detect_end(self);
+    p2pi_ending_review(self);
 }
 
 p2p_status
@@ -254,6 +292,13 @@ claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
            (bye->end == P2P_END_ROUNDS && !self->mode->asynchronous && round < self->node.values->rounds);
 }
 
+/* Programs leave when their data end, so the run is over if all have left. Other nodes that leave may return. */
+static int
+has_missed_all_programs(const p2pi_machine *self)
+{
+    return p2pi_has_own_loop(self) && p2pi_members_all_left(self->members);
+}
+
 p2pi_change
 p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -268,6 +313,8 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
         p2pi_quorum_ignore(&self->node, message->from, P2PI_BYE, "the end of the swarm");
     /* If no round has a message, a neighbour can finish all of them while this node still agrees. */
     if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
+        return P2PI_NO_CHANGE;
+    if (self->node.phase < P2PI_RUNNING && bye.end == P2P_END_LEFT && !has_missed_all_programs(self))
         return P2PI_NO_CHANGE;
     if ((self->node.phase < P2PI_RUNNING && !confirmed) || (self->node.phase == P2PI_JOINING && bye.status != P2P_OK))
         return P2PI_NO_CHANGE;

@@ -14,6 +14,10 @@ void p2pi_ending_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *ve
 void p2pi_ending_vote(p2pi_machine *self);
 /** Between two rounds: the reason why the swarm has no further round, or P2P_END_NONE. */
 p2p_end p2pi_ending_due(const p2pi_machine *self);
+/** Returns P2P_END_STOPPED or P2P_END_LEFT if the node was asked to end, else P2P_END_NONE. */
+p2p_end p2pi_ending_requested(const p2pi_machine *self);
+/** End a node that was asked to end, if it cannot complete its rounds. Call this at each tick. */
+void p2pi_ending_review(p2pi_machine *self);
 /** Process a BYE. */
 p2pi_change p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message);
 /** Make the component for optimality checks, or log why the tolerance cannot be checked. P2P_ENOMEM. */

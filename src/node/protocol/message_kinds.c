@@ -281,6 +281,16 @@ take_missing(p2pi_machine *self, p2pi_node_message *message)
 /* ---- other messages */
 
 static p2pi_change
+take_stop(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_stop_notice_take(self->stop_notice, message);
+
+    if (change == P2PI_ACCEPTED)
+        p2pi_machine_stop(self, self->node.now);
+    return change;
+}
+
+static p2pi_change
 take_enquiry(p2pi_machine *self, p2pi_node_message *message)
 {
     if (p2pi_health_record_enquiry(self->health_record, &message->header))
@@ -333,6 +343,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_skip, ignore } },
     [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_link_state, take_first_link_state } },
     [P2PI_MISSING] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_missing, take_missing } },
+    [P2PI_STOP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_stop, take_stop } },
     [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS, { p2pi_ending_bye, p2pi_ending_bye } },
 
     [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_enquiry, take_enquiry } },

@@ -115,7 +115,7 @@ detect_end(p2pi_machine *self)
         return;
     self->end.leaves |= p2pi_ending_has_served(self);
     if (self->end.leaves) {
-        p2pi_ending_finish(self, P2P_END_LEFT);
+        p2pi_ending_finish(self, p2pi_ending_requested(self));
         return;
     }
     if (!isnan(self->end.requested_at))

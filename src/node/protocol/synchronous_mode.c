@@ -62,7 +62,7 @@ prepare(p2pi_machine *self)
 
     self->run.activity = P2PI_BETWEEN;
     if (end != P2P_END_NONE || self->end.leaves) {
-        p2pi_ending_finish(self, end != P2P_END_NONE ? end : P2P_END_LEFT);
+        p2pi_ending_finish(self, end != P2P_END_NONE ? end : p2pi_ending_requested(self));
         return 0;
     }
     p2pi_returning_round(self);

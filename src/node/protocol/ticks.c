@@ -82,6 +82,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
         tick_before_rounds(self);
     else
         self->mode->tick(self);
+    p2pi_ending_review(self);
     p2pi_recording_health(self);
 }
 

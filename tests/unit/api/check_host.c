@@ -146,7 +146,7 @@ START_TEST(a_destroyed_node_informs_its_neighbours)
     run_until(UINT32_MAX);
     ck_ok(p2p_node_health(programs[1].node, &health, &first, 1));
     ck_assert_int_eq(health.end, P2P_END_ROUNDS);
-    ck_assert_str_eq(first.why, "it has ended");
+    ck_assert_str_eq(first.why, "it has left");
 }
 END_TEST
 

@@ -535,7 +535,7 @@ forge_notices(uint32_t first, uint32_t count)
 
     for (uint32_t k = 0; k < 900; k++)
         p2pi_outbox_flood(machine(5)->outbox, P2PI_NOBODY, P2PI_MISSING, bytes,
-                          p2pi_missing_write(bytes, first + k % count));
+                          p2pi_rank_write(bytes, first + k % count));
 }
 
 START_TEST(all_survivors_name_a_killed_site)
@@ -561,7 +561,7 @@ START_TEST(a_restarted_node_gets_the_notices_again)
     uint8_t bytes[P2PI_CONTROL_MAX];
 
     start_sparse();
-    p2pi_outbox_flood(machine(5)->outbox, P2PI_NOBODY, P2PI_MISSING, bytes, p2pi_missing_write(bytes, 9));
+    p2pi_outbox_flood(machine(5)->outbox, P2PI_NOBODY, P2PI_MISSING, bytes, p2pi_rank_write(bytes, 9));
     while (step_until(0, 20))
         continue;
     p2pi_sim_run_kill(run, 0);
@@ -598,7 +598,7 @@ START_TEST(a_notice_of_no_node_is_invalid)
     start_sparse();
     forge_notices(14, 1);
     finish(&sparse);
-    ck_log(&out, "missing node 14: expected 0 to 13");
+    ck_log(&out, "notice of node 14: expected 0 to 13");
     ck_log(&out, "node 5 is quarantined");
 }
 END_TEST

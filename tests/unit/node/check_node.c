@@ -15,6 +15,7 @@ Suite *granularity_suite(void);
 Suite *churn_suite(void);
 Suite *deadline_suite(void);
 Suite *drive_suite(void);
+Suite *endings_suite(void);
 Suite *locale_suite(void);
 Suite *events_suite(void);
 Suite *requests_suite(void);
@@ -35,6 +36,7 @@ main(void)
         locale_suite(),      events_suite(),
         recovery_suite(),    double_sessions_suite(),
         requests_suite(),    control_suite(),
+        endings_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

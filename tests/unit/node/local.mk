@@ -7,6 +7,7 @@ check_node_SOURCES = \
 	%D%/check_control.c \
 	%D%/check_deadline.c \
 	%D%/check_drive.c \
+	%D%/check_endings.c \
 	%D%/check_events.c \
 	%D%/check_granularity.c \
 	%D%/check_link_state.c \

@@ -1,0 +1,205 @@
+/* Requests to stop and to leave, in every order with the failures of other nodes, on the virtual clock. */
+#include "swarms.h"
+
+#include <stdio.h>
+
+typedef enum { NOTHING, KILL, LEAVE, STOP, ACTIONS } action;
+
+static const char *const action_names[] = { "nothing", "kill", "leave", "stop" };
+
+static const struct {
+    size_t nodes;
+    const char *keys[4];
+} swarms[] = {
+    { 2, { "method=cold", "topology=path" } },
+    { 4, { "method=cold", "topology=path" } },
+    { 3, { "method=fedcomgate", "topology=star" } },
+    { 3, { "method=scaffnew", "topology=complete" } },
+    { 3, { "method=pairwise", "topology=ring" } },
+    { 4, { "method=robust-gossip", "topology=complete", "aggregator=trimmed-mean:f=1" } },
+};
+
+/* Numbers of events before the first action, from the handshakes to the rounds, and between two actions. */
+static const unsigned starts[] = { 0, 3, 6, 9, 12, 16, 20, 25, 30, 40, 55, 70, 200, 201, 202, 203 };
+static const unsigned gaps[] = { 0, 1, 3, 10, 80 };
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static outcome out;
+
+/* Nodes wait for each other for much longer than a test. */
+static void
+start(size_t which)
+{
+    const p2p_sim_links links = { .size = sizeof links, .latency = 0.05, .compute = 0.01 };
+    p2p_node_config config;
+
+    swarm = swarm_of(swarms[which].nodes, swarms[which].keys);
+    ck_ok(p2p_swarm_set(swarm, "rounds", "4000000000"));
+    ck_ok(p2p_swarm_set(swarm, "connect-timeout", "14d"));
+    ck_ok(p2p_swarm_set(swarm, "round-timeout", "1"));
+    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", "2"));
+    config = config_of(swarm, &out);
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
+}
+
+static void
+finish(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+static double
+now(void)
+{
+    return p2pi_sim_now(p2pi_sim_run_network(run));
+}
+
+static p2pi_machine_state
+state_of(size_t rank)
+{
+    return p2pi_machine_look(p2pi_sim_run_machine(run, rank));
+}
+
+static void
+pass_events(unsigned count)
+{
+    while (count-- > 0 && p2pi_sim_run_step(run))
+        continue;
+}
+
+static void
+pass_seconds(double seconds)
+{
+    const double until = now() + seconds;
+
+    while (now() < until && p2pi_sim_run_step(run))
+        continue;
+}
+
+static void
+act(action what, size_t rank)
+{
+    if (what == KILL)
+        p2pi_sim_run_kill(run, rank);
+    else if (what == LEAVE)
+        p2pi_machine_leave(p2pi_sim_run_machine(run, rank), now());
+    else if (what == STOP)
+        p2pi_machine_stop(p2pi_sim_run_machine(run, rank), now());
+}
+
+static void
+act_at_others(action what, size_t rank)
+{
+    for (size_t i = 0; i < p2p_swarm_size(swarm); i++)
+        if (i != rank)
+            act(what, i);
+}
+
+static void
+wait_for_end(size_t rank)
+{
+    const double until = now() + 30;
+
+    while (state_of(rank).end == P2P_END_NONE && now() < until && p2pi_sim_run_step(run))
+        continue;
+}
+
+typedef struct {
+    action own, others;
+    int others_first;
+    size_t rank;
+} order;
+
+static void
+try_order(size_t which, order o, unsigned first, unsigned gap)
+{
+    p2p_end end;
+
+    start(which);
+    pass_events(first);
+    act_at_others(o.others_first ? o.others : NOTHING, o.rank);
+    pass_events(o.others_first ? gap : 0);
+    act(o.own, o.rank);
+    pass_events(o.others_first ? 0 : gap);
+    act_at_others(o.others_first ? NOTHING : o.others, o.rank);
+    wait_for_end(o.rank);
+    end = state_of(o.rank).end;
+    ck_with_log(&out, end == P2P_END_STOPPED || (o.own == LEAVE && end == P2P_END_LEFT),
+                "%s at node %zu, %s at the others %s, after %u and %u events: end %d", action_names[o.own], o.rank,
+                action_names[o.others], o.others_first ? "before" : "afterwards", first, gap, (int)end);
+    finish();
+}
+
+START_TEST(a_node_that_is_asked_ends_in_every_order)
+{
+    for (action own = LEAVE; own <= STOP; own++)
+        for (action others = KILL; others < ACTIONS; others++)
+            for (size_t k = 0; k < 4 * COUNT(starts) * COUNT(gaps); k++)
+                try_order((size_t)_i, (order){ own, others, k % 2, k / 2 % 2 }, starts[k / 4 % COUNT(starts)],
+                          gaps[k / 4 / COUNT(starts)]);
+}
+END_TEST
+
+/* Node 0 is the root of the star, and the only neighbour of node 1 in the pair. */
+START_TEST(a_node_that_leaves_ends_no_other_and_can_return)
+{
+    for (size_t k = 0; k < COUNT(starts); k++) {
+        start((size_t)_i);
+        pass_events(starts[k]);
+        act(LEAVE, 0);
+        pass_seconds(8);
+        ck_assert_int_eq(state_of(0).end, P2P_END_LEFT);
+        act(KILL, 0);
+        ck_ok(p2pi_sim_run_revive(run, 0));
+        pass_seconds(15);
+        for (size_t i = 0; i < p2p_swarm_size(swarm); i++)
+            ck_with_log(&out, state_of(i).end == P2P_END_NONE && state_of(i).round > 20,
+                        "after %u events: node %zu has end %d in round %u", starts[k], i, (int)state_of(i).end,
+                        state_of(i).round);
+        finish();
+    }
+}
+END_TEST
+
+/* The request survives its sender. The last swarm is robust, so it does not follow one node. */
+START_TEST(all_nodes_follow_a_stop_and_name_its_sender)
+{
+    for (size_t k = 0; k < COUNT(starts) * ACTIONS; k++) {
+        const action then = (action)(k % ACTIONS);
+        const char *line = out.log;
+
+        start((size_t)_i);
+        pass_events(200 + starts[k / ACTIONS]);
+        act(STOP, 1);
+        pass_seconds(0.1);
+        act(then, 1);
+        for (size_t i = then == KILL ? 2 : 0; i < p2p_swarm_size(swarm); i++) {
+            wait_for_end(i);
+            ck_with_log(&out, state_of(i).end == P2P_END_STOPPED, "%s: node %zu goes on", action_names[then], i);
+        }
+        for (size_t i = 0; i < p2p_swarm_size(swarm); i++) {
+            line = strstr(line + 1, "node 1 has asked the swarm to stop\n");
+            ck_with_log(&out, line != NULL, "only %zu nodes name the sender", i);
+        }
+        finish();
+    }
+}
+END_TEST
+
+Suite *
+endings_suite(void)
+{
+    Suite *suite = suite_create("endings");
+    TCase *tc = tcase_create("orders");
+
+    tcase_set_timeout(tc, 300);
+    tcase_add_loop_test(tc, a_node_that_is_asked_ends_in_every_order, 0, COUNT(swarms));
+    tcase_add_loop_test(tc, a_node_that_leaves_ends_no_other_and_can_return, 0, COUNT(swarms));
+    tcase_add_loop_test(tc, all_nodes_follow_a_stop_and_name_its_sender, 0, COUNT(swarms) - 1);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
