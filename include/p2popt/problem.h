@@ -74,8 +74,6 @@ typedef struct {
     p2p_status (*prox)(void *user, double step, p2p_vec x);
     /** psi(x), where prox is that of a common regulariser. NULL: a set. */
     p2p_status (*regulariser)(void *user, p2p_view x, double *psi);
-    /** s_i = sum over the samples z of ((1/count) d_i f_z(x))^2. NULL: methods that need it refuse. */
-    p2p_status (*persample_sumsq)(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec s);
     /** h = Hessian of f_i over all samples at x, times v. NULL: methods that need it refuse. */
     p2p_status (*hvp)(void *user, p2p_view x, p2p_view v, p2p_vec h);
     /**
@@ -129,15 +127,6 @@ P2P_API void p2p_problem_layers(const p2p_problem *self, size_t *count, const p2
 P2P_API p2p_status p2p_problem_grad(p2p_problem *self, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
 /** f_i(x) over the samples idx (NULL: all); infinite where it overflows. P2P_ENOTSUP if the problem has no value. */
 P2P_API p2p_status p2p_problem_value(p2p_problem *self, p2p_view x, const size_t *idx, size_t count, double *value);
-/**
- * s_i = sum over the samples z in idx (NULL: all) of ((1/count) d_i f_z(x))^2, each f_z with the regulariser: what is
- * known of the variance of a batch's gradient, entry by entry.
- *
- * Built-in models with samples offer it; at the first call some take a vector's memory. P2P_ENOTSUP where not
- * offered, P2P_EDIVERGED, P2P_EINVAL, P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_problem_persample_sumsq(p2p_problem *self, p2p_view x, const size_t *idx, size_t count,
-                                               p2p_vec s);
 /** Hessian of f_i at x over all samples, dim x dim row-major doubles; dim <= 4096. P2P_ENOTSUP where not offered. */
 P2P_API p2p_status p2p_problem_hessian(p2p_problem *self, p2p_view x, double *hessian);
 /** h = Hessian times v. P2P_ENOTSUP where not offered. */

@@ -63,50 +63,6 @@ p2p_problem_value(p2p_problem *self, p2p_view x, const size_t *idx, size_t count
     return st;
 }
 
-/* Sample by sample: each has the regulariser once, as a sum over one sample does. */
-static p2p_status
-sum_of_squares(p2p_problem *self, const double *x, const size_t *idx, size_t count, double *s)
-{
-    const size_t d = self->dim, m = idx ? count : self->samples;
-
-    if (self->one == NULL && (self->one = p2pi_arena_array(self->arena, d, sizeof *self->one)) == NULL)
-        return P2P_ENOMEM;
-    memset(s, 0, d * sizeof *s);
-    for (size_t j = 0; j < m; j++) {
-        const size_t sample = idx ? idx[j] : j;
-
-        self->vt->grad(self, x, &sample, 1, self->one);
-        for (size_t i = 0; i < d; i++)
-            s[i] += self->one[i] * self->one[i];
-    }
-    for (size_t i = 0; i < d; i++)
-        s[i] /= (double)m * (double)m;
-    return P2P_OK;
-}
-
-p2p_status
-p2p_problem_persample_sumsq(p2p_problem *self, p2p_view x, const size_t *idx, size_t count, p2p_vec s)
-{
-    const double weight = self->weight;
-    double *computed = p2pi_call_buffer(s, self->g);
-    p2p_status st;
-
-    if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK ||
-        (st = p2pi_call_shape(self, "s", s.dim, s.type)) != P2P_OK ||
-        (st = p2pi_call_samples(self, idx, count)) != P2P_OK)
-        return st;
-    if (self->vt == NULL && self->user.persample_sumsq != NULL)
-        return P2PI_CALL_USER(self, persample_sumsq, x, idx, count, s);
-    if (self->vt == NULL || self->samples == 0)
-        return p2pi_call_lacks(self, "gradients of single samples");
-    if ((st = sum_of_squares(self, p2pi_call_entries(x, self->x), idx, count, computed)) != P2P_OK)
-        return st;
-    if (weight != 1)
-        p2p_vec_scale((p2p_vec){ computed, s.dim, P2P_F64 }, weight * weight);
-    p2p_vec_convert(s, (p2p_view){ computed, s.dim, P2P_F64 });
-    return p2pi_call_finite(self, "the sum of squares", p2p_view_of(s));
-}
-
 p2p_status
 p2p_problem_constants(p2p_problem *self, double *smoothness, double *convexity)
 {

@@ -67,7 +67,6 @@ struct p2p_problem {
     uint64_t seed;
     double weight;        /* f_i is multiplied by it: weights=samples */
     double *x, *g;        /* a float node's vectors as doubles */
-    double *one;          /* the gradient of one sample, where sums of squares were asked for */
     double *hessian_work; /* from the first Hessian on */
     int have_constants;
     double smoothness, convexity;

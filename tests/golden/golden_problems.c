@@ -167,6 +167,21 @@ open_problems(run *r, const json_t *file, const char *spec)
         require(r, p2p_problem_new(&r->problems[i], spec, r->parts[i], P2P_F64, i, r->nodes, r->seed));
 }
 
+/* The sum over the samples of (gradient / count)^2, entry by entry. */
+static double *
+sum_of_squares(run *r, p2p_problem *problem, p2p_view x, const size_t *idx, size_t count)
+{
+    double *g = golden_vector(r->dim), *sum = golden_vector(r->dim);
+
+    p2p_vec_zero((p2p_vec){ sum, r->dim, P2P_F64 });
+    for (size_t k = 0; k < count; k++) {
+        require(r, p2p_problem_grad(problem, x, &idx[k], 1, (p2p_vec){ g, r->dim, P2P_F64 }));
+        for (size_t j = 0; j < r->dim; j++)
+            sum[j] += g[j] * g[j] / (double)(count * count);
+    }
+    return sum;
+}
+
 static void
 compare_batch(run *r, const json_t *point, size_t i, p2p_view x)
 {
@@ -186,10 +201,8 @@ compare_batch(run *r, const json_t *point, size_t i, p2p_view x)
     compare(r, "batch", i, count, drawn, expected);
     require(r, p2p_problem_grad(r->problems[i], x, idx, count, (p2p_vec){ g, r->dim, P2P_F64 }));
     compare(r, "batch gradient", i, r->dim, g, json_array_get(json_object_get(point, "batch_grad"), i));
-    if (json_is_array(squares)) {
-        require(r, p2p_problem_persample_sumsq(r->problems[i], x, idx, count, (p2p_vec){ g, r->dim, P2P_F64 }));
-        compare(r, "sums of squares", i, r->dim, g, squares);
-    }
+    if (json_is_array(squares))
+        compare(r, "sums of squares", i, r->dim, sum_of_squares(r, r->problems[i], x, idx, count), squares);
 }
 
 static void

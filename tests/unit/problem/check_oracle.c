@@ -562,14 +562,6 @@ user_hvp(void *user, p2p_view x, p2p_view v, p2p_vec h)
 }
 
 static p2p_status
-user_sumsq(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec s)
-{
-    (void)user, (void)x, (void)idx;
-    p2p_vec_fill(s, (double)count);
-    return P2P_OK;
-}
-
-static p2p_status
 user_prox(void *user, double step, p2p_vec x)
 {
     (void)user;
@@ -590,7 +582,6 @@ user_regulariser(void *user, p2p_view x, double *psi)
 
 START_TEST(a_user_may_offer_more)
 {
-    const size_t idx[] = { 1, 1, 2 };
     user_state state = { 0, 0, 0 };
     p2p_problem_vt table = user_table;
     p2p_problem *problem;
@@ -599,22 +590,17 @@ START_TEST(a_user_may_offer_more)
 
     p2p_vec_fill(x, 0.5);
     ck_ok(p2p_problem_callback(&problem, &table, &state, P2P_F64));
-    ck_fails(p2p_problem_persample_sumsq(problem, p2p_view_of(x), idx, 3, h), P2P_ENOTSUP,
-             "offers no gradients of single samples");
     ck_ok(p2p_problem_regulariser(problem, p2p_view_of(x), &psi));
     ck_assert(psi == 0 && !(p2p_problem_flags(problem) & P2P_PROBLEM_PROX));
     p2p_problem_destroy(&problem);
 
     table.hvp = user_hvp;
-    table.persample_sumsq = user_sumsq;
     table.prox = user_prox;
     table.regulariser = user_regulariser;
     ck_ok(p2p_problem_callback(&problem, &table, &state, P2P_F64));
     ck_assert(p2p_problem_flags(problem) & P2P_PROBLEM_PROX);
     ck_ok(p2p_problem_hvp(problem, p2p_view_of(x), p2p_view_of(x), h));
     ck_assert(out[7] == 1.5);
-    ck_ok(p2p_problem_persample_sumsq(problem, p2p_view_of(x), idx, 3, h));
-    ck_assert(out[0] == 3);
     ck_ok(p2p_problem_regulariser(problem, p2p_view_of(x), &psi));
     ck_assert(psi == 1);
     ck_ok(p2p_problem_prox(problem, 1, x));
