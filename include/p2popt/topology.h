@@ -92,7 +92,7 @@ P2P_API p2p_status p2p_topology_from_edges(p2p_topology **out, size_t nodes, siz
  * Build a directed graph, for methods that push: node i gives 1 / (1 + out-degree) of what it holds to each receiver.
  *
  * @param arcs 2 * count node numbers (from, to); no loops; one that is given twice counts once.
- * @return P2P_OK; P2P_EINVAL (the message has the arc's index, or two nodes without a way from one to the other);
+ * @return P2P_OK; P2P_EINVAL (the message has the arc's index, or two nodes without a path from one to the other);
  *         P2P_ENOMEM.
  * Source: Assran, Loizou, Ballas, Rabbat, ICML 2019, arXiv:1811.10792.
  */

@@ -1,7 +1,7 @@
 /*
  * Rules of sharding. Most put the rows in some order and cut it into nearly equal pieces: node i of n gets entries
  * floor(i N / n) to floor((i + 1) N / n) - 1. The Dirichlet rule (Hsu, Qi, Brown, arXiv:1909.06335) draws for each
- * class how much of it each node gets. Rows that are held out for validation are drawn first; the rule deals the
+ * class how much of it each node gets. Rows that are held out for validation are drawn first; the rule divides the
  * rest.
  */
 #include "data/partition.h"

@@ -65,7 +65,7 @@ allocate(p2p_topology *self, size_t nodes, size_t entries)
 }
 
 /*
- * Deal the sorted edges to the rows. Row i gets the peers below i while those are the smaller end, then the peers
+ * Assign the sorted edges to the rows. Row i gets the peers below i while those are the smaller end, then the peers
  * above i: ascending without a further sort.
  */
 static void

@@ -14,7 +14,7 @@ print_cut(const uint32_t *cut, size_t size)
 
 /* Trimming rules want 2 f + 1 disjoint paths between any two nodes, and as many neighbours. */
 static p2p_status
-check_ways(const p2p_topology *t, size_t attackers, int *tolerates)
+check_paths(const p2p_topology *t, size_t attackers, int *tolerates)
 {
     const size_t nodes = p2p_topology_size(t), wanted = 2 * attackers + 1;
     uint32_t *cut = malloc(wanted * sizeof *cut);
@@ -140,7 +140,7 @@ attackers_check(const p2p_topology *t, size_t attackers, int *tolerates)
 
     if (p2p_topology_traits(t) != 0)
         return p2p_fail(P2P_ENOTSUP, "--byzantine: expected a topology that is the same in every round");
-    if ((st = check_ways(t, attackers, tolerates)) != P2P_OK)
+    if ((st = check_paths(t, attackers, tolerates)) != P2P_OK)
         return st;
     print_neighbourhoods(t, attackers);
     if (attackers_control(t, attackers) == P2P_OK)

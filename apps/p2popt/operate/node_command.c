@@ -423,7 +423,7 @@ report_early_end(const node_run *run)
 
 /* The services that report the state of the node. */
 static p2p_status
-open_doors(node_run *run, p2p_node *node)
+open_services(node_run *run, p2p_node *node)
 {
     const controlled_node subject = { node, (size_t)run->rank, run->description,
                                       p2p_swarm_tolerated(run->swarm) > 0 };
@@ -488,7 +488,7 @@ run_node(node_run *run)
     running = node;
     reading = NULL;
     if (st == P2P_OK)
-        st = open_doors(run, node);
+        st = open_services(run, node);
     if (st == P2P_OK && run->page.wanted)
         st = open_page(run, node, config.identity);
     p2p_identity_clear(&identity);
