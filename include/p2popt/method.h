@@ -189,7 +189,7 @@ typedef enum {
     P2P_GATHER,     /* all nodes send to the root; on a complete graph every node is a root */
     P2P_BROADCAST,  /* the root sends to all nodes */
     P2P_ALL_REDUCE, /* all nodes send a vector and get the mean; with a root, or with P2P_SUMMED on a ring */
-    P2P_MEET        /* exchange with one neighbour, chosen by the engine: x moves to the mean, and no node waits */
+    P2P_PAIRWISE    /* exchange with one neighbour, chosen by the engine: x moves to the mean, and no node waits */
 } p2p_route;
 
 /** State that a collective keeps between rounds to correct compression errors. */

@@ -25,7 +25,7 @@ static const struct {
     { P2P_REPLACES, ON(P2P_GOSSIP) | ON(P2P_GATHER), "P2P_REPLACES needs P2P_GOSSIP or P2P_GATHER" },
     { P2P_BY_RULE, ~ON(P2P_BROADCAST), "P2P_BROADCAST has no vectors to combine by P2P_BY_RULE" },
     { P2P_NUMBER, ~ON(P2P_ALL_REDUCE), "P2P_ALL_REDUCE does not accept P2P_NUMBER" },
-    { ~0u, ~ON(P2P_MEET), "P2P_MEET accepts no flags" },
+    { ~0u, ~ON(P2P_PAIRWISE), "P2P_PAIRWISE accepts no flags" },
 };
 
 static int
@@ -49,7 +49,7 @@ wrong_flags(const p2p_collective_config *c)
 {
     const int references = c->memory == P2P_REFERENCE;
 
-    if ((unsigned)c->route > P2P_MEET || (unsigned)c->memory > P2P_STORED)
+    if ((unsigned)c->route > P2P_PAIRWISE || (unsigned)c->memory > P2P_STORED)
         return "the route or the memory is unknown";
     for (size_t i = 0; i < sizeof flag_rules / sizeof *flag_rules; i++)
         if ((c->flags & flag_rules[i].flags) && !(ON(c->route) & flag_rules[i].routes))
@@ -60,9 +60,9 @@ wrong_flags(const p2p_collective_config *c)
         return "P2P_EACH and P2P_REPLACES need P2P_REFERENCE";
     if ((c->flags & (P2P_EACH | P2P_SUMMED | P2P_NUMBER)) && (c->others != NULL || c->basis != NULL))
         return "P2P_EACH, P2P_SUMMED and P2P_NUMBER accept no other compressors and no basis";
-    if (((c->flags & P2P_NUMBER) || c->route == P2P_MEET) &&
+    if (((c->flags & P2P_NUMBER) || c->route == P2P_PAIRWISE) &&
         (c->memory != P2P_FORGET || !is_identity(c->compressor) || (c->flags & P2P_BY_RULE)))
-        return "P2P_NUMBER and P2P_MEET need compressor identity, no memory and no aggregator";
+        return "P2P_NUMBER and P2P_PAIRWISE need compressor identity, no memory and no aggregator";
     return NULL;
 }
 
@@ -91,13 +91,13 @@ wrong_use(const p2pi_part *self, const p2p_collective_config *c)
 
     if (self->caller != P2PI_IN_START)
         return "only start may open collectives";
-    if (self->collectives != NULL && (c->route == P2P_MEET || (self->uses & P2PI_USES_PAIRWISE)))
-        return "a method with P2P_MEET has no other collective";
+    if (self->collectives != NULL && (c->route == P2P_PAIRWISE || (self->uses & P2PI_USES_PAIRWISE)))
+        return "a method with P2P_PAIRWISE has no other collective";
     if (self->comm.compact != NULL ||
         (may_be_compact(c) && (self->collectives != NULL || (self->uses & P2PI_USES_DUALS))))
         return "gossip with P2P_SUM_ONLY is the only collective of its method, and is opened before the dual vectors";
-    if (other_size && (c->basis != NULL || c->route == P2P_MEET))
-        return "a basis and P2P_MEET need vectors of the size of the iterate";
+    if (other_size && (c->basis != NULL || c->route == P2P_PAIRWISE))
+        return "a basis and P2P_PAIRWISE need vectors of the size of the iterate";
     if (!(c->flags & P2P_BY_RULE) || !self->comm.screening.robust || c->memory == P2P_STORED)
         return NULL;
     if (other_size || (c->memory == P2P_REFERENCE ? c->route != P2P_GOSSIP && c->route != P2P_GATHER
@@ -134,7 +134,7 @@ route_of(const p2p_collective_config *config)
                                                 [P2P_GATHER] = &p2pi_route_gather,
                                                 [P2P_BROADCAST] = &p2pi_route_broadcast,
                                                 [P2P_ALL_REDUCE] = &p2pi_route_reduce,
-                                                [P2P_MEET] = &p2pi_route_meet };
+                                                [P2P_PAIRWISE] = &p2pi_route_pairwise };
 
     return config->flags & P2P_SUMMED ? &p2pi_route_summed : routes[config->route];
 }
@@ -161,7 +161,9 @@ note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config 
     self->uses |= c->stream > 0 && strstr(config->compressor, self->compressor) != NULL ? P2PI_USES_COMPRESSOR : 0;
     self->uses |= config->flags & P2P_BY_RULE ? P2PI_USES_RULE : 0;
     self->uses |= config->flags & P2P_SUMMED ? P2PI_USES_SUMS : 0;
-    self->uses |= config->route == P2P_MEET ? P2PI_USES_PAIRWISE : config->route != P2P_GOSSIP ? P2PI_USES_ROOT : 0;
+    self->uses |= config->route == P2P_PAIRWISE ? P2PI_USES_PAIRWISE
+                  : config->route != P2P_GOSSIP ? P2PI_USES_ROOT
+                                                : 0;
     if (self->chosen != NULL || (c->route != &p2pi_route_gather && c->route != &p2pi_route_reduce))
         return P2P_OK;
     self->chosen = p2pi_arena_take(self->comm.arena, self->setting.nodes);

@@ -23,7 +23,7 @@ void p2pi_engine_destroy(p2pi_engine **self);
 
 /** Properties that never change. */
 typedef struct {
-    int pairwise;    /* the method has no common rounds (P2P_MEET) */
+    int pairwise;    /* the method has no common rounds (P2P_PAIRWISE) */
     int repeats;     /* every node computes the common model: after a change, all follow one (p2pi_engine_follow) */
     int ring;        /* the nodes add their messages around a ring */
     int centre;      /* this node is the centre of a star, and the other nodes depend on it */
@@ -56,7 +56,7 @@ typedef struct {
     uint32_t draw;        /* GRADIENT: number of the minibatch, or P2P_ALL_SAMPLES */
     size_t hop;           /* SEND, LISTEN: increases within a round, from 0; it may exceed 255 */
     size_t number;        /* SEND: index of the message in its hop, in ascending order. LISTEN: their count, > 0 */
-    p2pi_message message; /* SEND, MEET: valid until the hop is closed. An empty message is sent, too */
+    p2pi_message message; /* SEND, PAIR: valid until the hop is closed. An empty message is sent, too */
     /**
      * SEND: NULL if all neighbours get `message`. Else the message of each neighbour: `message` itself (same address),
      * an empty one, or another one. The array is valid until the next call of the engine.

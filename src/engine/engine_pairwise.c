@@ -1,4 +1,4 @@
-/* P2P_MEET: two nodes move towards each other by the same amount, so the sum over the swarm does not change. */
+/* P2P_PAIRWISE: two nodes move towards each other by the same amount, so the sum over the swarm does not change. */
 #include "engine/engine_state.h"
 
 #include "base/fail.h"

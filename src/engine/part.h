@@ -17,7 +17,7 @@ enum {
     P2PI_USES_RULE = 2,       /* the aggregator of the swarm */
     P2PI_USES_RANGE = 4,
     P2PI_USES_DUALS = 8,
-    P2PI_USES_ROOT = 16, /* any route but gossip and meet */
+    P2PI_USES_ROOT = 16, /* any route but gossip and pairwise */
     P2PI_USES_SUMS = 32,
     P2PI_USES_PAIRWISE = 64
 };

@@ -130,7 +130,7 @@ static p2p_status
 meet_start(void *self, p2p_context *m)
 {
     return p2p_open(m, &((outside *)self)->up,
-                    &(p2p_collective_config){ .route = P2P_MEET, .compressor = "identity" });
+                    &(p2p_collective_config){ .route = P2P_PAIRWISE, .compressor = "identity" });
 }
 
 static p2p_status
