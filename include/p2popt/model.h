@@ -53,7 +53,7 @@ P2P_API p2p_status p2p_model_new(p2p_model **out, const p2p_problem *problem, co
  */
 P2P_API p2p_status p2p_model_write(const p2p_model *self, const char *path);
 /**
- * Read such files. They need not be trusted.
+ * Read such files. They need not be trusted: the arrays of the result are finite, and fit its schema.
  *
  * @return P2P_OK; P2P_EIO; P2P_EPARSE; P2P_ENOTSUP: the kind is P2P_MODEL_NONE; P2P_ENOMEM.
  */
@@ -120,7 +120,7 @@ P2P_API p2p_status p2p_model_read_rows(const p2p_model *self, const char *path, 
  *
  * @param rows from p2p_model_read_rows, or features that are not scaled from p2p_data_from_dense or _from_sparse.
  * @param out  owned by the caller; NULL on error.
- * @return P2P_OK; P2P_EINVAL: the arrays do not fit each other, the classes or the rows; P2P_ENOTSUP: the kind is
+ * @return P2P_OK; P2P_EINVAL: the rows have another number of features; P2P_ENOTSUP: the kind is
  *         P2P_MODEL_NONE; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **out);

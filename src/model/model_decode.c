@@ -1,6 +1,7 @@
 #include "model/model_decode.h"
 
 #include "model/model_npz.h"
+#include "model/model_scores.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -219,5 +220,7 @@ p2pi_model_decode(p2p_model *self)
 p2p_status
 p2pi_model_decode_arrays(p2p_model *self, const char *path)
 {
-    return has_layers(self) ? take_layers(self, path) : take_coefficients(self);
+    const p2p_status st = has_layers(self) ? take_layers(self, path) : take_coefficients(self);
+
+    return st == P2P_OK ? p2pi_predictor_check(&self->predictor, self->schema.features) : st;
 }

@@ -1,4 +1,4 @@
-/* Applies a model to rows. Its arrays may come from a file, so their shapes are checked first. */
+/* Checks the arrays of a model, and applies them to rows. */
 #include "model/model_scores.h"
 
 #include "base/fail.h"
@@ -35,6 +35,34 @@ rvfl_fits(const p2pi_predictor *self, size_t features)
            is_vector(&a[P2PI_RVFL_LOW], features) && is_vector(&a[P2PI_RVFL_HIGH], features) &&
            is_vector(&a[P2PI_RVFL_KAPPA], 1) && fabs(*(const double *)a[P2PI_RVFL_KAPPA].data) <= INT8_MAX &&
            a[P2PI_RVFL_W].cols == a[P2PI_RVFL_KEYS].cols;
+}
+
+static int
+is_finite(const p2p_array *a)
+{
+    const double *entries = a->data;
+
+    for (size_t i = 0; i < a->rows * a->cols; i++)
+        if (!isfinite(entries[i]))
+            return 0;
+    return 1;
+}
+
+p2p_status
+p2pi_predictor_check(const p2pi_predictor *self, size_t features)
+{
+    size_t scores;
+
+    if (!(self->kind == P2P_MODEL_RVFL ? rvfl_fits(self, features) : layers_fit(self, features)))
+        return p2p_fail(P2P_EPARSE, "the layers of the model do not fit each other, or %zu features", features);
+    scores = self->arrays[self->count - 1].rows;
+    if (scores == 1 ? self->classes != 0 && self->classes != 2 : scores == 0 || scores != self->classes)
+        return p2p_fail(P2P_EPARSE, "the model has %zu scores for %zu classes", scores, self->classes);
+    for (size_t i = 0; i < self->count; i++)
+        if (!is_finite(&self->arrays[i]))
+            return p2p_fail(P2P_EPARSE, "array %zu of the model has a NaN or an infinity: expected finite numbers",
+                            i + 1);
+    return P2P_OK;
 }
 
 static void
@@ -110,13 +138,7 @@ p2pi_predictor_scores(const p2pi_predictor *self, const p2p_data *data, p2p_arra
     const p2pi_rows *rows = &data->rows;
     const int rvfl = self->kind == P2P_MODEL_RVFL;
 
-    *scores = (p2p_array){ NULL, rows->rows, 0, 2, P2P_F64 };
-    if (!(rvfl ? rvfl_fits(self, rows->cols) : layers_fit(self, rows->cols)))
-        return p2p_fail(P2P_EINVAL, "the layers of the model do not fit each other, or %zu features", rows->cols);
-    scores->cols = self->arrays[self->count - 1].rows;
-    if (scores->cols == 1 ? self->classes != 0 && self->classes != 2
-                          : scores->cols == 0 || scores->cols != self->classes)
-        return p2p_fail(P2P_EINVAL, "the model has %zu scores for %zu classes", scores->cols, self->classes);
+    *scores = (p2p_array){ NULL, rows->rows, self->arrays[self->count - 1].rows, 2, P2P_F64 };
     if ((scores->data = calloc(scores->rows, scores->cols * sizeof(double))) == NULL)
         return p2pi_fail_memory("scores", scores->rows * scores->cols * sizeof(double));
     return rvfl ? score_by_rvfl(self->arrays, rows, scores) : score_by_layers(self, rows, scores);

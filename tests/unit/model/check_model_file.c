@@ -172,6 +172,32 @@ START_TEST(damaged_files_are_refused)
 }
 END_TEST
 
+START_TEST(arrays_that_do_not_fit_are_refused)
+{
+    p2p_model *made, *read;
+
+    open_problem("mlp");
+    ck_ok(p2p_model_new(&made, problem, x, NULL));
+    ck_ok(p2p_model_write(made, "m.json"));
+    p2p_model_destroy(&made);
+    ck_fails(read_members(&read, "\"layers\": \"m.npz\""), P2P_EPARSE, "do not fit each other, or 2 features");
+}
+END_TEST
+
+/* max(NaN, 0) is 0, so the scores of such a network would look valid. */
+START_TEST(arrays_with_a_nan_are_refused)
+{
+    p2p_model *made, *read;
+
+    open_problem("mlp");
+    x[0] = NAN;
+    ck_ok(p2p_model_new(&made, problem, x, NULL));
+    ck_ok(p2p_model_write(made, "m.json"));
+    p2p_model_destroy(&made);
+    ck_fails(p2p_model_read(&read, "m.json"), P2P_EPARSE, "array 1 of the model has a NaN");
+}
+END_TEST
+
 static TCase *
 add_case(Suite *suite, const char *name)
 {
@@ -196,6 +222,8 @@ main(void)
     tcase_add_test(tc, the_files_follow_the_umask);
     tcase_add_test(tc, a_model_without_a_problem_predicts_nothing);
     tcase_add_loop_test(tc, damaged_files_are_refused, 0, sizeof damaged / sizeof *damaged);
+    tcase_add_test(tc, arrays_that_do_not_fit_are_refused);
+    tcase_add_test(tc, arrays_with_a_nan_are_refused);
     tcase_add_checked_fixture(add_case(suite, "locale"), take_decimal_comma, leave_decimal_comma);
     return run_suites(1, &suite);
 }
