@@ -75,7 +75,7 @@ p2p_array_write(const p2p_array *array, const char *path)
     p2pi_new_file file;
     p2p_status st;
 
-    if ((st = p2pi_file_begin(&file, path, 0644)) != P2P_OK)
+    if ((st = p2pi_file_begin(&file, path, P2PI_FILE_UMASK)) != P2P_OK)
         return st;
     p2pi_npy_write(&npy, file.stream);
     fwrite(array->data, p2p_dtype_size(array->type), array->rows * array->cols, file.stream);

@@ -18,7 +18,7 @@ typedef struct {
 /** As mode: the permissions that fopen would give. */
 enum { P2PI_FILE_UMASK = 0 };
 
-/** Start writing; mode is the permission bits of the file (0644, 0600). P2P_EIO. */
+/** Start writing; mode is the permission bits of the file (0600), or P2PI_FILE_UMASK. P2P_EIO. */
 p2p_status p2pi_file_begin(p2pi_new_file *out, const char *path, mode_t mode);
 /** Flush and fsync. Returns NULL, or the reason of the failure. */
 const char *p2pi_file_sync(const p2pi_new_file *file);

@@ -283,7 +283,7 @@ p2p_swarm_write(const p2p_swarm *self, const char *path)
     for (size_t i = 0; i < self->count; i++)
         if (self->members[i].endpoint == NULL)
             return p2p_fail(P2P_EINVAL, "%s: node %zu has no endpoint", path, i);
-    if ((st = p2pi_file_begin(&file, path, 0644)) != P2P_OK)
+    if ((st = p2pi_file_begin(&file, path, P2PI_FILE_UMASK)) != P2P_OK)
         return st;
     fputs("# A swarm of p2popt: the common settings and the addresses of its nodes. See p2popt-swarm(5).\n",
           file.stream);

@@ -161,7 +161,7 @@ p2p_status
 p2p_topology_write(const p2p_topology *self, p2p_topology_format format, const char *path)
 {
     p2pi_new_file file;
-    p2p_status st = p2pi_file_begin(&file, path, 0644);
+    p2p_status st = p2pi_file_begin(&file, path, P2PI_FILE_UMASK);
 
     if (st != P2P_OK)
         return st;

@@ -1,54 +1,31 @@
 #include "codec/frame_file.h"
 
+#include "common/output_file.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 enum { HEADER = 16 };
 
 static p2p_status
-cannot(const char *path, const char *what)
+cannot_read(const char *path)
 {
-    return p2p_fail(P2P_EIO, "%s: cannot be %s: %s", path, what, strerror(errno));
-}
-
-/* Everything up to the rename; the temporary file is the caller's to remove. */
-static int
-write_all(int fd, const uint8_t *bytes, size_t len)
-{
-    while (len > 0) {
-        ssize_t written = write(fd, bytes, len);
-
-        if (written < 0 && errno == EINTR)
-            continue;
-        if (written < 0)
-            return 0;
-        bytes += written;
-        len -= (size_t)written;
-    }
-    return fchmod(fd, 0644) == 0 && fsync(fd) == 0;
+    return p2p_fail(P2P_EIO, "%s: cannot be read: %s", path, strerror(errno));
 }
 
 p2p_status
 frame_file_write(const char *path, const uint8_t *bytes, size_t len)
 {
-    char temporary[4096];
-    p2p_status st = P2P_OK;
-    int fd;
+    output_file file;
+    const p2p_status st = output_begin_path(&file, path);
 
-    if ((size_t)snprintf(temporary, sizeof temporary, "%s.XXXXXX", path) >= sizeof temporary)
-        return p2p_fail(P2P_EIO, "%.60s...: the path is too long", path);
-    if ((fd = mkstemp(temporary)) < 0)
-        return cannot(path, "written");
-    if (!write_all(fd, bytes, len) || rename(temporary, path) != 0) {
-        st = cannot(path, "written");
-        unlink(temporary);
-    }
-    close(fd);
-    return st;
+    if (st != P2P_OK)
+        return st;
+    fwrite(bytes, 1, len, file.stream);
+    return output_commit(&file);
 }
 
 p2p_status
@@ -60,13 +37,13 @@ frame_file_read(const char *path, uint8_t **bytes, size_t *len)
 
     *bytes = NULL;
     if (f == NULL || fstat(fileno(f), &info) != 0)
-        st = cannot(path, "read");
+        st = cannot_read(path);
     else if (!S_ISREG(info.st_mode) || info.st_size < HEADER || info.st_size > (off_t)UINT32_MAX + HEADER)
         st = p2p_fail(P2P_EPARSE, "%s: not a frame: expected a file of 16 bytes to 4 GiB", path);
     else if ((*bytes = malloc((size_t)info.st_size)) == NULL)
         st = p2p_fail(P2P_ENOMEM, "%s: no memory for %lld bytes", path, (long long)info.st_size);
     else if ((*len = fread(*bytes, 1, (size_t)info.st_size, f)) != (size_t)info.st_size)
-        st = cannot(path, "read");
+        st = cannot_read(path);
     if (f != NULL)
         fclose(f);
     if (st != P2P_OK) {

@@ -1,6 +1,7 @@
 /* DOT goes through a pipe to the layout program; its picture goes to a file that is renamed when all went well. */
 #include "graph/topology_draw.h"
 
+#include "common/output_file.h"
 #include "os_descriptor.h"
 
 #include <errno.h>
@@ -10,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -99,21 +99,16 @@ lay_out(const p2p_topology *topology, const char *engine, char *option, int outp
 p2p_status
 topology_draw(const p2p_topology *topology, const char *engine, const char *path)
 {
-    char option[8], temporary[4096];
+    char option[8];
+    output_file file;
     p2p_status st;
-    int output;
 
     if (format_option(path, option, sizeof option) == NULL)
         return p2p_fail(P2P_EINVAL, "--output %s: expected a name that ends with .svg, .png or .pdf", path);
-    if (snprintf(temporary, sizeof temporary, "%s.XXXXXX", path) >= (int)sizeof temporary)
-        return p2p_fail(P2P_EIO, "%.60s...: the path is too long", path);
-    if ((output = p2pi_os_temporary_file(temporary)) < 0)
-        return p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
-    st = lay_out(topology, engine, option, output);
-    if (st == P2P_OK && (fchmod(output, 0644) != 0 || rename(temporary, path) != 0))
-        st = p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
-    if (st != P2P_OK)
-        unlink(temporary);
-    close(output);
+    if ((st = output_begin_path(&file, path)) != P2P_OK)
+        return st;
+    if ((st = lay_out(topology, engine, option, fileno(file.stream))) == P2P_OK)
+        return output_commit(&file);
+    output_abandon(&file);
     return st;
 }

@@ -27,12 +27,6 @@ p2pi_os_pipe(int ends[2])
 }
 
 int
-p2pi_os_temporary_file(char *pattern)
-{
-    return mkostemp(pattern, O_CLOEXEC);
-}
-
-int
 p2pi_os_memory_file(const char *name)
 {
     return memfd_create(name, MFD_CLOEXEC);

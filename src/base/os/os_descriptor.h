@@ -13,8 +13,6 @@ void p2pi_os_descriptor_path(int fd, char *path, size_t cap);
 
 /** As pipe. */
 int p2pi_os_pipe(int ends[2]);
-/** As mkstemp. */
-int p2pi_os_temporary_file(char *pattern);
 /** Make an empty file in memory. It has no path, and the name serves only for debugging. */
 int p2pi_os_memory_file(const char *name);
 
