@@ -21,8 +21,9 @@ allocate(p2p_objective **out, size_t nodes)
     self->optimum = NAN;
     self->shards = calloc(nodes, sizeof *self->shards);
     self->problems = calloc(nodes, sizeof *self->problems);
+    self->excluded = calloc(nodes, sizeof *self->excluded);
     self->mean.parts = calloc(nodes, sizeof *self->mean.parts);
-    if (self->shards == NULL || self->problems == NULL || self->mean.parts == NULL)
+    if (self->shards == NULL || self->problems == NULL || self->excluded == NULL || self->mean.parts == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for the problems of %zu nodes", nodes);
     self->nodes = nodes;
     return P2P_OK;
@@ -108,6 +109,7 @@ p2p_objective_destroy(p2p_objective **self)
     p2p_data_destroy(&o->held_out);
     free(o->shards);
     free(o->problems);
+    free(o->excluded);
     free(o->mean.parts);
     free(o->solution);
     free(o->g);
@@ -119,17 +121,19 @@ void
 p2p_objective_exclude(p2p_objective *self, size_t rank)
 {
     p2pi_mean_problem *mean = &self->mean;
+    size_t i = 0;
 
-    for (size_t i = 0; rank < self->nodes && i < mean->count; i++)
-        if (mean->parts[i] == self->problems[rank]) {
-            mean->count--;
-            memmove(&mean->parts[i], &mean->parts[i + 1], (mean->count - i) * sizeof *mean->parts);
-            mean->parts[mean->count] = self->problems[rank];
-            free(self->solution);
-            self->solution = NULL;
-            self->optimum = NAN;
-            return;
-        }
+    if (rank >= self->nodes || self->excluded[rank])
+        return;
+    for (size_t lower = 0; lower < rank; lower++)
+        i += !self->excluded[lower];
+    self->excluded[rank] = 1;
+    mean->count--;
+    memmove(&mean->parts[i], &mean->parts[i + 1], (mean->count - i) * sizeof *mean->parts);
+    mean->parts[mean->count] = self->problems[rank];
+    free(self->solution);
+    self->solution = NULL;
+    self->optimum = NAN;
 }
 
 size_t

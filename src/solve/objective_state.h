@@ -10,6 +10,7 @@ struct p2p_objective {
     size_t nodes;
     p2p_data **shards;       /* by rank; NULLs without data */
     p2p_problem **problems;  /* by rank */
+    unsigned char *excluded; /* by rank */
     p2pi_mean_problem mean;  /* the excluded problems follow its parts */
     p2p_data *held_out;      /* NULL: no rows are held out */
     p2p_problem *validation; /* on these rows */

@@ -301,6 +301,22 @@ START_TEST(an_excluded_node_leaves_the_mean)
 }
 END_TEST
 
+START_TEST(nodes_with_the_same_problem_are_excluded_one_by_one)
+{
+    p2p_objective *one = open_objective("sample:heart", NULL, "logistic", 1), *f;
+    p2p_problem *problem = p2p_objective_problems(one, NULL)[0];
+    size_t count;
+
+    ck_ok(p2p_objective_from_problems(&f, (p2p_problem *[]){ problem, problem, problem }, 3));
+    p2p_objective_exclude(f, 1);
+    p2p_objective_exclude(f, 1);
+    p2p_objective_problems(f, &count);
+    ck_assert_uint_eq(count, 2);
+    p2p_objective_destroy(&f);
+    p2p_objective_destroy(&one);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -319,6 +335,7 @@ main(void)
     tcase_add_loop_test(tc, the_callback_can_end_the_solver, 0, 4);
     tcase_add_test(tc, a_limit_is_no_failure);
     tcase_add_test(tc, an_excluded_node_leaves_the_mean);
+    tcase_add_test(tc, nodes_with_the_same_problem_are_excluded_one_by_one);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }
