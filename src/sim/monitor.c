@@ -158,7 +158,7 @@ find_round(p2p_monitor *self, uint32_t number)
         at = &(*at)->next;
     if (*at != NULL && (*at)->round == number)
         return *at;
-    if (!isnan(self->last.consensus_distance) && number <= self->last.round)
+    if (self->last.nodes > 0 && number <= self->last.round)
         return NULL;
     if ((round = take_round(self)) == NULL)
         return NULL;

@@ -221,6 +221,14 @@ START_TEST(the_gap_needs_a_solution)
 }
 END_TEST
 
+START_TEST(a_diverged_round_stays_closed)
+{
+    for (size_t i = 0; i < 2 * NODES; i++)
+        report(i % NODES, 1, NAN, 0, P2P_END_NONE);
+    ck_assert_uint_eq(count, 1);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -238,6 +246,7 @@ main(void)
     tcase_add_test(t, a_second_report_of_a_round_is_not_counted_twice);
     tcase_add_test(t, reports_of_strangers_are_refused);
     tcase_add_test(t, the_gap_needs_a_solution);
+    tcase_add_test(t, a_diverged_round_stays_closed);
     suite_add_tcase(s, t);
     return run_suites(1, &s);
 }
