@@ -1,6 +1,7 @@
 /* Makes, reads and writes a model. */
 #include "base/fail.h"
 #include "base/file.h"
+#include "base/host.h"
 #include "base/sized.h"
 #include "model/model_decode.h"
 #include "model/model_encode.h"
@@ -41,7 +42,7 @@ finish(p2p_model **self, p2p_status st)
 void
 p2p_model_destroy(p2p_model **self)
 {
-    if (*self == NULL)
+    if (self == NULL || *self == NULL)
         return;
     p2pi_predictor_clear(&(*self)->predictor);
     p2pi_arena_destroy(&(*self)->arena);
@@ -100,6 +101,10 @@ p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x, cons
     p2p_training training;
     p2p_status st;
 
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || (problem != NULL && x == NULL))
+        return p2pi_fail_null(__func__);
     if ((st = allocate(out)) == P2P_OK && (st = take_training(&training, given, problem)) == P2P_OK)
         st = take_solution(*out, problem, x, &training);
     return finish(out, st);
@@ -122,9 +127,15 @@ take_file(p2p_model *self, const char *path)
 p2p_status
 p2p_model_read(p2p_model **out, const char *path)
 {
-    const p2p_status st = allocate(out);
+    p2p_status st;
 
-    return finish(out, st == P2P_OK ? take_file(*out, path) : st);
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || path == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = allocate(out)) == P2P_OK)
+        st = take_file(*out, path);
+    return finish(out, st);
 }
 
 /* npz: the file of the arrays; NULL: it was not written. A name that is no UTF-8 cannot be stored. */
@@ -147,12 +158,15 @@ write_document(const p2p_model *self, const char *path, const char *npz)
 p2p_status
 p2p_model_write(const p2p_model *self, const char *path)
 {
-    const size_t stem = p2pi_file_stem(path, ".json");
     char npz[4104];
+    size_t stem;
     p2p_status arrays, st;
 
+    if (self == NULL || path == NULL)
+        return p2pi_fail_null(__func__);
     if (json_object_get(self->document, "layers") == NULL)
         return p2pi_json_write(self->document, path);
+    stem = p2pi_file_stem(path, ".json");
     snprintf(npz, sizeof npz, "%.*s.npz", (int)(stem > 0 ? stem : strlen(path)), path);
     arrays = p2pi_predictor_write(&self->predictor, npz);
     st = write_document(self, path, arrays == P2P_OK ? npz : NULL);

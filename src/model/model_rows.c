@@ -1,4 +1,5 @@
 /* Reads new rows for a model, with the options of the training data that they need. */
+#include "base/host.h"
 #include "model/model_state.h"
 
 #include <fnmatch.h>
@@ -84,6 +85,10 @@ p2p_model_read_rows(const p2p_model *self, const char *path, p2p_data **out)
 {
     char spec[8192];
 
+    if (out != NULL)
+        *out = NULL;
+    if (self == NULL || path == NULL || out == NULL)
+        return p2pi_fail_null(__func__);
     if (inherited_options(self, path) > 0) {
         snprintf(spec, sizeof spec, "%.*s%s", inherited_options(self, path), self->data_spec, path);
         if (p2p_data_read_as(out, spec, &self->schema) == P2P_OK)

@@ -1,5 +1,6 @@
 /* Classes and probabilities from the scores of a model, and their quality. */
 #include "base/fail.h"
+#include "base/host.h"
 #include "model/model_scores.h"
 #include "model/model_state.h"
 
@@ -209,7 +210,10 @@ p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **
 {
     p2p_status st;
 
-    *out = NULL;
+    if (out != NULL)
+        *out = NULL;
+    if (self == NULL || rows == NULL || out == NULL)
+        return p2pi_fail_null(__func__);
     if (self->predictor.kind == P2P_MODEL_NONE)
         return p2p_fail(P2P_ENOTSUP,
                         "the problem of the model predicts nothing: expected a regression or a classifier");
@@ -226,7 +230,7 @@ p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **
 void
 p2p_prediction_destroy(p2p_prediction **self)
 {
-    if (*self == NULL)
+    if (self == NULL || *self == NULL)
         return;
     free((void *)(*self)->scores);
     free((void *)(*self)->classes);

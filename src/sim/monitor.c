@@ -2,6 +2,7 @@
  * Neighbours may be one round apart, so distant nodes may be many rounds apart. A round stays open until all running
  * nodes have reported it. The monitor then measures and closes it. The open rounds form a list in ascending order.
  */
+#include "base/host.h"
 #include "base/sized.h"
 #include "sim/iterates.h"
 #include "solve/objective_state.h"
@@ -82,10 +83,13 @@ p2p_monitor_new(p2p_monitor **out, const p2p_monitor_config *given)
 {
     p2p_monitor_config config;
     p2p_monitor *self;
-    const p2p_status st = take_config(&config, given);
+    p2p_status st;
 
-    *out = NULL;
-    if (st != P2P_OK)
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || given == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = take_config(&config, given)) != P2P_OK)
         return st;
     if ((self = calloc(1, sizeof *self)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory to watch the run");
@@ -110,7 +114,7 @@ p2p_monitor_new(p2p_monitor **out, const p2p_monitor_config *given)
 void
 p2p_monitor_destroy(p2p_monitor **self)
 {
-    if (*self == NULL)
+    if (self == NULL || *self == NULL)
         return;
     free_rounds((*self)->open);
     free_rounds((*self)->spare);
@@ -303,11 +307,14 @@ take_report(p2p_monitor *self, const p2p_report *report)
 p2p_status
 p2p_monitor_report(p2p_monitor *self, const p2p_report *given)
 {
-    const p2p_monitor_config *config = &self->config;
+    const p2p_monitor_config *config;
     p2p_report report;
-    const p2p_status st =
-        p2pi_sized_read("p2p_report", given, P2PI_SIZE_WITH(p2p_report, personal_value), &report, sizeof report);
+    p2p_status st;
 
+    if (self == NULL || given == NULL)
+        return p2pi_fail_null(__func__);
+    config = &self->config;
+    st = p2pi_sized_read("p2p_report", given, P2PI_SIZE_WITH(p2p_report, personal_value), &report, sizeof report);
     if (st != P2P_OK)
         return st;
     if (report.rank >= config->nodes)

@@ -1,5 +1,6 @@
 #include "solve/objective_state.h"
 
+#include "base/host.h"
 #include "solve/double_vectors.h"
 
 #include <math.h>
@@ -13,7 +14,6 @@ allocate(p2p_objective **out, size_t nodes)
 {
     p2p_objective *self;
 
-    *out = NULL;
     if (nodes == 0)
         return p2p_fail(P2P_EINVAL, "objective: 0 nodes: expected at least 1");
     if ((*out = self = calloc(1, sizeof *self)) == NULL)
@@ -63,6 +63,10 @@ p2p_objective_new(p2p_objective **out, const char *problem, const p2p_data *data
 {
     p2p_status st;
 
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || problem == NULL)
+        return p2pi_fail_null(__func__);
     if ((st = allocate(out, nodes)) != P2P_OK || (st = open_problems(*out, problem, data, shard, seed)) != P2P_OK ||
         (st = form_mean(*out)) != P2P_OK)
         p2p_objective_destroy(out);
@@ -72,9 +76,11 @@ p2p_objective_new(p2p_objective **out, const char *problem, const p2p_data *data
 static p2p_status
 share_problems(p2p_objective *self, p2p_problem *const *problems)
 {
-    const size_t dim = p2p_problem_dim(problems[0]);
+    const size_t dim = problems[0] != NULL ? p2p_problem_dim(problems[0]) : 0;
 
     for (size_t rank = 0; rank < self->nodes; rank++) {
+        if (problems[rank] == NULL)
+            return p2p_fail(P2P_EINVAL, "objective: problem %zu is NULL: expected one for each node", rank);
         if (p2p_problem_type(problems[rank]) != P2P_F64 || p2p_problem_dim(problems[rank]) != dim)
             return p2p_fail(P2P_EINVAL, "objective: problem %zu has %zu entries of %s: expected %zu of f64", rank,
                             p2p_problem_dim(problems[rank]), p2p_dtype_name(p2p_problem_type(problems[rank])), dim);
@@ -88,6 +94,10 @@ p2p_objective_from_problems(p2p_objective **out, p2p_problem *const *problems, s
 {
     p2p_status st;
 
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || problems == NULL)
+        return p2pi_fail_null(__func__);
     if ((st = allocate(out, nodes)) != P2P_OK || (st = share_problems(*out, problems)) != P2P_OK ||
         (st = form_mean(*out)) != P2P_OK)
         p2p_objective_destroy(out);
@@ -97,7 +107,7 @@ p2p_objective_from_problems(p2p_objective **out, p2p_problem *const *problems, s
 void
 p2p_objective_destroy(p2p_objective **self)
 {
-    p2p_objective *o = *self;
+    p2p_objective *o = self != NULL ? *self : NULL;
 
     if (o == NULL)
         return;
@@ -161,6 +171,8 @@ p2p_objective_shard(const p2p_objective *self, size_t rank)
 p2p_status
 p2p_objective_value(p2p_objective *self, const double *x, double *value)
 {
+    if (self == NULL || x == NULL || value == NULL)
+        return p2pi_fail_null(__func__);
     if (self->mean.count == 0)
         return p2p_fail(P2P_ENOTSUP, "no node is left");
     return p2pi_mean_value(&self->mean, x, value);
@@ -205,6 +217,8 @@ is_game(const p2p_objective *self)
 p2p_status
 p2p_objective_set_solution(p2p_objective *self, const double *x)
 {
+    if (self == NULL || x == NULL)
+        return p2pi_fail_null(__func__);
     if (!is_game(self)) {
         double value = NAN;
         const p2p_status st = p2p_objective_value(self, x, &value);

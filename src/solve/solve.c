@@ -1,4 +1,5 @@
 /* Selects the solver for an objective, and describes its result. */
+#include "base/host.h"
 #include "base/sized.h"
 #include "solve/double_vectors.h"
 #include "solve/equilibrium_solver.h"
@@ -52,6 +53,8 @@ p2p_objective_solve(p2p_objective *self, const p2p_solver_config *config, double
     p2pi_solver_progress progress = { .done = 0 };
     p2p_status st;
 
+    if (self == NULL || x == NULL)
+        return p2pi_fail_null(__func__);
     if (config != NULL && (st = p2pi_sized_read("p2p_solver_config", config, P2PI_SIZE_WITH(p2p_solver_config, user),
                                                 &progress.config, sizeof progress.config)) != P2P_OK)
         return st;

@@ -61,6 +61,46 @@ START_TEST(swarms_and_keys_refuse_null)
 }
 END_TEST
 
+START_TEST(objectives_and_monitors_refuse_null)
+{
+    p2p_objective *f;
+    p2p_monitor *monitor;
+    double value;
+
+    ck_null(p2p_objective_new(NULL, "quadratic", NULL, NULL, 1, 1));
+    ck_null(p2p_objective_new(&f, NULL, NULL, NULL, 1, 1));
+    ck_null(p2p_objective_from_problems(&f, NULL, 1));
+    ck_null(p2p_objective_from_problems(&f, (p2p_problem *[]){ NULL }, 1));
+    ck_assert_ptr_null(f);
+    ck_ok(p2p_objective_new(&f, "quadratic", NULL, NULL, 1, 1));
+    ck_null(p2p_objective_value(f, NULL, &value));
+    ck_null(p2p_objective_solve(f, NULL, NULL, NULL));
+    ck_null(p2p_objective_set_solution(f, NULL));
+    ck_null(p2p_monitor_new(&monitor, NULL));
+    ck_null(p2p_monitor_report(monitor, &(p2p_report){ .size = sizeof(p2p_report) }));
+    p2p_objective_destroy(&f);
+    p2p_objective_destroy(NULL);
+    p2p_monitor_destroy(NULL);
+}
+END_TEST
+
+START_TEST(models_refuse_null)
+{
+    p2p_model *model;
+    p2p_data *rows;
+    p2p_prediction *prediction;
+
+    ck_null(p2p_model_new(NULL, NULL, NULL, NULL));
+    ck_null(p2p_model_read(&model, NULL));
+    ck_null(p2p_model_write(model, "model.json"));
+    ck_null(p2p_model_read_rows(model, "sample:heart", &rows));
+    ck_null(p2p_model_predict(model, rows, &prediction));
+    ck_assert(model == NULL && rows == NULL && prediction == NULL);
+    p2p_model_destroy(NULL);
+    p2p_prediction_destroy(NULL);
+}
+END_TEST
+
 START_TEST(invalid_own_loops_are_refused)
 {
     p->own.layer_count = 2;
@@ -224,6 +264,8 @@ misuse_suite(void)
     tcase_add_checked_fixture(tc, describe_short_run, close_programs);
     tcase_add_test(tc, nodes_refuse_null);
     tcase_add_test(tc, swarms_and_keys_refuse_null);
+    tcase_add_test(tc, objectives_and_monitors_refuse_null);
+    tcase_add_test(tc, models_refuse_null);
     tcase_add_test(tc, invalid_own_loops_are_refused);
     tcase_add_test(tc, a_missing_checkpoint_folder_is_refused);
     tcase_add_test(tc, programs_with_other_layers_refuse_each_other);
