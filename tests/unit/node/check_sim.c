@@ -1,6 +1,7 @@
 /* Whole swarms on the simulated network: results, determinism, and every kind of fault. */
 #include "base/option_value.h"
 #include "method/method_family.h"
+#include "node/membership/fingerprint.h"
 #include "node/protocol/message_kinds.h"
 #include "node/protocol/recording.h"
 #include "swarms.h"
@@ -187,6 +188,33 @@ START_TEST(another_protocol_is_refused_by_name)
     ck_assert_int_eq(neighbours[0].state, P2P_NEIGHBOUR_CONNECTING);
     ck_assert_int_eq(neighbours[1].state, P2P_NEIGHBOUR_REFUSED);
     ck_assert_msg(strstr(neighbours[1].why, "message of protocol 6: expected 5") != NULL, "%s", neighbours[1].why);
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&s);
+}
+END_TEST
+
+/* A build with another budget would divide a long vector into other hops. */
+START_TEST(another_window_budget_is_refused_by_name)
+{
+    static const char key[] = "window";
+    p2p_swarm *s = swarm_of(2, KEYS("topology=complete", "method=dgd:step=1", "problem=consensus:dim=300000"));
+    p2p_node_config config = config_of(s, &out);
+    p2pi_node_message hello = { .header = { .kind = P2PI_HELLO, .sender = 1, .session = 1 } };
+    p2pi_settings theirs;
+    p2pi_sim_run *run;
+    p2pi_machine *m;
+    size_t at = 0;
+
+    ck_ok(p2pi_sim_run_new(&run, &config, &ideal, NULL, NULL));
+    m = p2pi_sim_run_machine(run, 0);
+    ck_ok(p2pi_fingerprint_take(&theirs, &m->node, m->given.problem, m->given.data));
+    hello.payload = theirs.hello.bytes;
+    hello.header.payload = theirs.hello.len;
+    ck_ok(p2pi_handshake_check(m->handshake, &hello));
+    while (memcmp(theirs.hello.bytes + at, key, strlen(key)) != 0)
+        ck_assert_uint_lt(++at, theirs.hello.len);
+    theirs.hello.bytes[at + strlen(key) + 2]++; /* the first digit of the value */
+    ck_fails(p2pi_handshake_check(m->handshake, &hello), P2P_EREFUSED, key);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
@@ -890,6 +918,7 @@ sim_suite(void)
     tcase_add_test(runs, every_kind_has_rules);
     tcase_add_test(runs, a_pair_request_in_common_rounds_is_invalid);
     tcase_add_test(runs, another_protocol_is_refused_by_name);
+    tcase_add_test(runs, another_window_budget_is_refused_by_name);
     tcase_add_test(runs, all_end_together_by_tolerance);
     tcase_add_loop_test(runs, all_end_together_without_vectors_in_some_rounds, 0, 4);
     tcase_add_loop_test(runs, links_change_the_time_alone, 0, 4);
