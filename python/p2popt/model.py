@@ -39,7 +39,8 @@ class Model:
     The argument `rows` of a method is one of these, in the units of the training data:
 
         a path          a file as for p2popt-predict(1), such as "new.csv".
-        a DataFrame     columns are found by their names, and other columns are ignored.
+        a DataFrame     columns are found by their names, and other columns are ignored. If `columns` is None, as for
+                        a model of `solve`, the frame counts as an array.
         an array (n, d) the d columns of the training table in their order, without the label. It may hold texts.
         a sparse matrix the features, with one column for each level of a text column.
 
@@ -123,11 +124,18 @@ class Model:
             return data_set(rows)
         with tempfile.TemporaryDirectory() as folder:
             path = os.path.join(folder, "rows")
-            if self.columns is not None and hasattr(rows, "to_csv"):
-                rows.to_csv(path, index=False)
-                return _log_notices(self._read(f"csv:header=yes,delimiter=comma,decimal=point:{path}"))
-            np.save(path, self._table(rows))
-            return self._read(f"npy:{path}.npy")
+            try:
+                return self._read_through(path, rows)
+            except InvalidArgument as error:
+                raise InvalidArgument(str(error).replace(folder + os.sep, "")) from None
+
+    def _read_through(self, path: str, rows: Any) -> Any:
+        if self.columns is not None and hasattr(rows, "to_csv"):
+            rows.to_csv(path, index=False)
+            return _log_notices(self._read(f"csv:header=yes,delimiter=comma,decimal=point:{path}"))
+        with open(path, "wb") as file:
+            np.save(file, self._table(rows))
+        return self._read(f"npy:{path}")
 
     def _table(self, rows: Any) -> np.ndarray:
         table, width = np.asarray(rows), self._info.schema.column_count

@@ -155,7 +155,7 @@ def solve(
         rounds: maximum number of rounds. Default: 1000.
         tolerance: the run ends when a proven bound on f - f* is at most this. 0: never. Default: 1e-10, or 0 if
             `rounds` is given. A ToleranceWarning reports a miss.
-        transport: "sim", "sim:latency=0.05,bandwidth=1e6" (seconds, bytes per second), or "inproc" for threads.
+        transport: "sim", "sim:latency=50ms,bandwidth=10Mbps", or "inproc" for threads.
         byzantine: attack of some nodes, such as "sign-flip@3,5"; see p2popt-aggregators(7).
         settings: keys of p2popt-swarm(5), with "_" for "-". The default method is "auto", as in p2popt-run(1).
             It also chooses topology, compressor and batch, unless they are given, and logs its reason.

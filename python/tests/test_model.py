@@ -67,7 +67,7 @@ def test_the_coefficients_are_those_of_the_file():
 
 def test_wrong_rows_and_files_raise(caplog):
     model = train("logistic", "two")
-    with pytest.raises(p2popt.InvalidArgument, match='no column "age"'):
+    with pytest.raises(p2popt.InvalidArgument, match='^rows: no column "age"'):
         model.predict(TABLE.drop(columns="age"))
     with pytest.raises(p2popt.InvalidArgument, match=r"expected \(n, 3\)"):
         model.predict(np.zeros((2, 4)))
