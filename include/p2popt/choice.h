@@ -50,7 +50,7 @@ typedef void p2p_candidate_fn(void *user, const char *method, const char *compre
 P2P_API p2p_status p2p_swarm_candidates(const p2p_swarm *swarm, const p2p_choice *choice, const char *method,
                                         p2p_candidate_fn *visit, void *user);
 
-/** Parse a transport such as "sim:latency=0.05" into out, whose size is set. P2P_EINVAL, P2P_EPARSE. */
+/** Parse a transport such as "sim:latency=50ms" into out, whose size is set. P2P_EINVAL, P2P_EPARSE. */
 P2P_API p2p_status p2p_sim_links_parse(const char *spec, p2p_sim_links *out);
 
 #ifdef __cplusplus
