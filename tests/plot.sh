@@ -42,6 +42,12 @@ commands() {
         said '|touch broken #.svg' "a_b'; system" '&lt;b>'
 }
 check "labels and names run no command" commands
+apostrophes() {
+    for text in "'90s cohort" "''" "a\\" "\"'\\n"; do
+        plot run --title "$text" --label "$text" -o "'a.svg" && said "'a.svg" ">$text<" && gnuplot script || return 1
+    done
+}
+check "a text may begin with an apostrophe" apostrophes
 
 of_a_sweep() {
     "$P2POPT" sweep --quiet --output table $heart --compressor qinf --compressor sign --seed 1 --seed 2 &&

@@ -39,14 +39,17 @@ find_format(const picture_format **out, const char *path)
 
 /* ---- the script */
 
-/* gnuplot expands nothing between single quotes, so a label cannot run a command. */
+/*
+ * gnuplot expands nothing between single quotes, so a label cannot run a command. An apostrophe is a string of its own,
+ * because gnuplot misreads a doubled quote at the start of a string.
+ */
 static void
 put_text(FILE *script, const char *text)
 {
     fputc('\'', script);
     for (; *text != '\0'; text++)
         if (*text == '\'')
-            fputs("''", script);
+            fputs("'.\"'\".'", script);
         else
             fputc(iscntrl((unsigned char)*text) ? ' ' : *text, script);
     fputc('\'', script);
