@@ -4,6 +4,7 @@
 #include "transport/endpoint.h"
 #include "transport/host_name.h"
 #include "transport/zmq/accepted.h"
+#include "transport/zmq/socket_file.h"
 #include "transport/zmq/zmq_guard.h"
 #include "transport/zmq/zmq_peer.h"
 #include "transport/zmq/zmq_socket.h"
@@ -13,7 +14,6 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 typedef struct {
@@ -319,23 +319,6 @@ p2pi_zmq_fd(p2pi_link *link)
 
 /* ---- opening and closing */
 
-/* Returns the file of a local endpoint, or 0. */
-static ino_t
-socket_file(const char *endpoint)
-{
-    struct stat status;
-
-    return strncmp(endpoint, "ipc://", 6) == 0 && stat(endpoint + 6, &status) == 0 ? status.st_ino : 0;
-}
-
-/* ZeroMQ does not remove the file. A later start of this node may have replaced it. */
-static void
-remove_file(const zmq_link *self)
-{
-    if (self->file != 0 && self->file == socket_file(self->listen))
-        unlink(self->listen + 6);
-}
-
 /* ZeroMQ aborts if it cannot use the descriptor. */
 static int
 is_listening(int fd)
@@ -358,6 +341,8 @@ open_router(zmq_link *self, const p2pi_zmq_config *config)
 
     if (config->listen_fd > 0 && !is_listening(config->listen_fd))
         return p2p_fail(P2P_EINVAL, "descriptor %d: expected a socket that listens", config->listen_fd);
+    if (config->listen_fd <= 0 && (st = p2pi_socket_file_check(config->listen)) != P2P_OK)
+        return st;
     if (ok && p2pi_endpoint_is_nat(config->listen))
         return P2P_OK;
     if (ok && self->secure &&
@@ -371,7 +356,7 @@ open_router(zmq_link *self, const p2pi_zmq_config *config)
     if (p2pi_host_to_bind(config->listen, self->listen, size) != P2P_OK)
         return P2P_EIO;
     if (ok && zmq_bind(s, self->listen) == 0 && zmq_getsockopt(s, ZMQ_LAST_ENDPOINT, self->listen, &size) == 0) {
-        self->file = config->listen_fd > 0 ? 0 : socket_file(self->listen);
+        self->file = config->listen_fd > 0 ? 0 : p2pi_socket_file_inode(self->listen);
         return P2P_OK;
     }
     return p2p_fail(P2P_EIO, "%s cannot be bound: %s%s", config->listen, zmq_strerror(zmq_errno()),
@@ -435,7 +420,7 @@ p2pi_zmq_close(p2pi_link **link)
         zmq_socket_monitor(self->router, NULL, 0);
     if (self->router != NULL)
         zmq_close(self->router);
-    remove_file(self);
+    p2pi_socket_file_remove(self->listen, self->file);
     if (self->owns_context && self->context != NULL)
         zmq_ctx_shutdown(self->context);
     p2pi_guard_stop(&self->guard);
