@@ -217,7 +217,7 @@ typedef struct {
     size_t size;      /* sizeof(p2p_node_config) */
     p2p_swarm *swarm; /* borrowed until the node is destroyed */
     size_t rank;
-    const p2p_identity *identity; /* copied; NULL if security is none */
+    const p2p_identity *identity; /* copied; NULL unless security is curve */
     p2p_problem *problem;         /* borrowed; NULL: made from the swarm's problem and data */
     const char *listen;           /* endpoint to bind ("tcp://0.0.0.0:5600"); NULL: the endpoint in the swarm */
     int listen_fd;                /* a listening socket for the node's endpoint, closed by the node; 0: bind it */

@@ -54,6 +54,8 @@ def test_the_key_selects_the_rank(tmp_path):
     assert (len(swarm), swarm.rank, swarm["round-timeout"]) == (2, 1, "3")
     with pytest.raises(p2popt.Refused, match="no node"):
         swarm.replace(key=tmp_path / "b/node-1.cert_secret").rank
+    with pytest.raises(p2popt.InvalidArgument, match="no encryption"):
+        p2popt.Node(swarm.replace(security="insecure"), np.zeros(1), smoothness=1)
 
 
 @pytest.mark.parametrize(

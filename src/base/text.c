@@ -33,3 +33,12 @@ p2pi_text_real(char *text, size_t cap, double value)
             return;
     }
 }
+
+int
+p2pi_text_is_printable(const char *text)
+{
+    for (; *text != '\0'; text++)
+        if ((unsigned char)*text < ' ' || *text == 0x7f)
+            return 0;
+    return 1;
+}

@@ -10,6 +10,9 @@
 void p2pi_text_append(char *text, size_t cap, const char *format, ...) P2P_PRINTF(3, 4);
 void p2pi_text_vappend(char *text, size_t cap, const char *format, va_list args);
 
+/** Returns 1 if the text has no control characters of ASCII. */
+int p2pi_text_is_printable(const char *text);
+
 /** A double in the fewest digits that read back to the same value. */
 void p2pi_text_real(char *text, size_t cap, double value);
 

@@ -47,8 +47,10 @@ name_sender(p2pi_header *h, const p2p_swarm *swarm, const p2p_identity *identity
     size_t sender = stops ? receiver : P2PI_SENDER_UNKNOWN;
     p2p_status st;
 
-    if (secure && identity == NULL)
-        return p2p_fail(P2P_EINVAL, "security curve needs the key pair of a node of the swarm");
+    if ((st = p2pi_swarm_check_key_pair(swarm, identity != NULL)) != P2P_OK)
+        return st;
+    if (secure && p2p_swarm_public_key(swarm, receiver) == NULL)
+        return p2p_fail(P2P_EINVAL, "node %zu: the swarm description has no key for it", receiver);
     if (secure && (st = p2pi_swarm_rank_of(swarm, identity->public_key, &sender)) != P2P_OK)
         return st;
     if (stops && sender != receiver)

@@ -12,20 +12,26 @@
 #include <string.h>
 #include <unistd.h>
 
+/* With security none, the node neither listens to other machines nor connects to them. */
 static p2p_status
-check_security(const p2p_node_config *config, const char *listen)
+check_local(const p2p_swarm *swarm, size_t rank, const char *endpoint)
 {
-    int64_t security = config->swarm->values.security;
-    const char *key = p2p_swarm_public_key(config->swarm, config->rank);
-
-    if (security == P2PI_SECURITY_NONE && !p2pi_endpoint_is_local(listen))
-        return p2p_fail(P2P_EINVAL,
-                        "node %zu: %s is open to other machines and security is none; use curve, or insecure",
-                        config->rank, listen);
-    if (security != P2PI_SECURITY_CURVE)
+    if (swarm->values.security != P2PI_SECURITY_NONE || p2pi_endpoint_is_local(endpoint))
         return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "node %zu: %s is open to other machines and security is none; use curve, or insecure",
+                    rank, endpoint);
+}
+
+static p2p_status
+check_keys(const p2p_node_config *config)
+{
+    const char *key = p2p_swarm_public_key(config->swarm, config->rank);
+    const p2p_status st = p2pi_swarm_check_key_pair(config->swarm, config->identity != NULL);
+
+    if (st != P2P_OK)
+        return p2pi_fail_context(st, "node %zu", config->rank);
     if (config->identity == NULL)
-        return p2p_fail(P2P_EINVAL, "node %zu: security curve needs the node's key pair", config->rank);
+        return P2P_OK;
     if (key == NULL)
         return p2p_fail(P2P_EINVAL, "node %zu: the swarm description has no key for it", config->rank);
     if (strncmp(key, config->identity->public_key, sizeof config->identity->public_key) != 0)
@@ -52,6 +58,7 @@ check_link(const p2p_node_config *config)
     p2p_neighbourhood near = p2p_topology_at(config->swarm->layout->topology, config->rank);
     const char *own = p2p_swarm_endpoint(config->swarm, config->rank);
     const char *listen = config->listen ? config->listen : own;
+    p2p_status st;
 
     for (size_t i = 0; i < near.degree; i++)
         if (p2p_swarm_endpoint(config->swarm, near.peers[i]) == NULL)
@@ -60,7 +67,10 @@ check_link(const p2p_node_config *config)
         return p2p_fail(P2P_EINVAL, "node %zu has no endpoint", config->rank);
     if (!p2pi_endpoint_is(listen) && !p2pi_endpoint_is_nat(listen))
         return p2p_fail(P2P_EINVAL, "node %zu: listen \"%.80s\": expected " P2PI_ENDPOINT_FORM, config->rank, listen);
-    return check_security(config, listen);
+    st = check_local(config->swarm, config->rank, listen);
+    for (size_t i = 0; i < near.degree && st == P2P_OK; i++)
+        st = check_local(config->swarm, near.peers[i], p2p_swarm_endpoint(config->swarm, near.peers[i]));
+    return st == P2P_OK ? check_keys(config) : st;
 }
 
 static p2p_status
@@ -173,6 +183,7 @@ p2p_node_open(p2p_node **out, const char *swarm_file, const char *key_file, p2p_
     *out = NULL;
     if ((st = p2p_swarm_read(&config.swarm, swarm_file)) == P2P_OK &&
         (st = p2p_identity_read(&identity, key_file)) == P2P_OK &&
+        (st = p2pi_swarm_check_key_pair(config.swarm, 1)) == P2P_OK &&
         (st = p2pi_swarm_rank_of(config.swarm, identity.public_key, &config.rank)) == P2P_OK &&
         (st = p2p_node_new(out, &config)) == P2P_OK)
         (*out)->own_swarm = config.swarm;

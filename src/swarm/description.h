@@ -53,6 +53,9 @@ p2p_status p2pi_swarm_tolerance(const p2p_swarm *self, size_t *f);
 /** Put "FILE:LINE: " before the last error if the key was read from a file. */
 p2p_status p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status status);
 
+/** P2P_EINVAL unless a key pair is given exactly if security is curve. A description must not switch off encryption. */
+p2p_status p2pi_swarm_check_key_pair(const p2p_swarm *self, int given);
+
 /** Find the node that has a public key. P2P_EREFUSED. */
 p2p_status p2pi_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank);
 

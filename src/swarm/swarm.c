@@ -148,6 +148,8 @@ fixed(const p2p_swarm *self)
 static p2p_status
 check_value(const p2p_option *key, const char *value)
 {
+    if (!p2pi_text_is_printable(value)) /* it could forge lines of a log, or control a terminal */
+        return p2p_fail(P2P_EINVAL, "description \"swarm\": %s: expected printable characters", key->key);
     if (strcmp(key->key, "method") == 0)
         return p2pi_catalogue_check(P2P_FAMILY_METHOD, value);
     if (strcmp(key->key, "compressor") == 0)
@@ -162,10 +164,6 @@ check_value(const p2p_option *key, const char *value)
         return p2pi_catalogue_check(P2P_FAMILY_CHANNEL, value);
     if (strcmp(key->key, "problem") == 0)
         return p2pi_catalogue_check(P2P_FAMILY_PROBLEM, value);
-    if (strcmp(key->key, "name") == 0)
-        for (const char *c = value; *c != '\0'; c++)
-            if ((unsigned char)*c < ' ' || *c == 0x7f)
-                return p2p_fail(P2P_EINVAL, "description \"swarm\": name: expected printable characters");
     return P2P_OK;
 }
 
@@ -383,6 +381,20 @@ p2pi_swarm_signing_key(const p2p_swarm *self, size_t rank)
 {
     return self != NULL && rank < self->count && self->members[rank].signing_key[0] ? self->members[rank].signing_key
                                                                                     : NULL;
+}
+
+p2p_status
+p2pi_swarm_check_key_pair(const p2p_swarm *self, int given)
+{
+    if (given == (self->values.security == P2PI_SECURITY_CURVE))
+        return P2P_OK;
+    if (!given)
+        return p2p_fail(P2P_EINVAL, "security curve needs the key pair of a node");
+    p2p_fail(P2P_EINVAL,
+             "security %s has no encryption and admits everyone, but a key pair is given: expected security curve, "
+             "or no key pair",
+             p2p_swarm_get(self, "security"));
+    return p2pi_swarm_blame(self, "security", P2P_EINVAL);
 }
 
 p2p_status

@@ -1,5 +1,7 @@
 #include "transport/endpoint.h"
 
+#include "base/text.h"
+
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +19,7 @@ p2pi_endpoint_is(const char *text)
 {
     const char *port = strrchr(text, ':');
 
-    if (strpbrk(text, " \t\r\n") != NULL || strlen(text) > 255)
+    if (strchr(text, ' ') != NULL || !p2pi_text_is_printable(text) || strlen(text) > 255)
         return 0;
     if (strncmp(text, "ipc://", 6) == 0)
         return text[6] != '\0';
@@ -30,13 +32,24 @@ p2pi_endpoint_is_nat(const char *endpoint)
     return endpoint != NULL && strcmp(endpoint, "nat") == 0;
 }
 
+/* Returns the text after a prefix, or NULL if the text does not begin with it. */
+static const char *
+after(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
+}
+
+/* A prefix proves nothing: 127.example.org is a name, and ZeroMQ connects to the address after a semicolon. */
 int
 p2pi_endpoint_is_local(const char *endpoint)
 {
-    static const char *const local[] = { "ipc://", "inproc://", "tcp://127.", "tcp://[::1]:", "tcp://localhost:" };
+    const char *rest;
 
-    for (size_t i = 0; i < sizeof local / sizeof *local; i++)
-        if (strncmp(endpoint, local[i], strlen(local[i])) == 0)
-            return 1;
-    return 0;
+    if (after(endpoint, "ipc://") != NULL || after(endpoint, "inproc://") != NULL)
+        return 1;
+    if ((rest = after(endpoint, "tcp://127.")) != NULL)
+        rest += strspn(rest, "0123456789.");
+    else if ((rest = after(endpoint, "tcp://[::1]")) == NULL && (rest = after(endpoint, "tcp://localhost")) == NULL)
+        return 0;
+    return rest[0] == ':' && is_port(rest + 1);
 }

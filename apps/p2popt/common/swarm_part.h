@@ -8,7 +8,7 @@ typedef struct {
     const char *usual;       /* the transport unless one is given */
     const char *transport;   /* of all nodes here: sim or inproc; NULL: none was given */
     long long rank;          /* of this node in a description with endpoints; -1: all nodes */
-    const char *certificate; /* its key pair; NULL: security is none */
+    const char *certificate; /* its key pair; NULL: security is not curve */
 } swarm_part;
 
 /** Build the topology of a swarm. If nodes is 0, the topology gives the number. */

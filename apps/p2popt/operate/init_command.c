@@ -58,9 +58,7 @@ remove_certificates(const init_request *p, size_t count)
 static int
 secured(const p2p_swarm *swarm)
 {
-    const char *security = p2p_swarm_get(swarm, "security");
-
-    return security == NULL || strcmp(security, "none") != 0;
+    return strcmp(p2p_swarm_get(swarm, "security"), "curve") == 0;
 }
 
 static p2p_status

@@ -259,7 +259,7 @@ on_button(void *node)
 static const command_option options[] = {
     { "swarm", OPTION_SWARM, "FILE", "the swarm description (required)" },
     { "rank", OPTION_RANK, "I", "rank of this node, from 0 (required)" },
-    { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair (required unless security is none)" },
+    { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
     { "listen", OPTION_LISTEN, "ENDPOINT", "endpoint to bind [from the description]" },
     { "output", OPTION_OUTPUT, "DIR", "folder for model.json, node-I.npy and node-I.jsonl" },
     SAVING_OPTIONS,

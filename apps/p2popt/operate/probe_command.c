@@ -333,7 +333,7 @@ print(const probing *self, const link_figures *f)
 static const command_option options[] = {
     { "swarm", OPTION_SWARM, "FILE", "the swarm description" },
     { "rank", OPTION_RANK, "I", "rank of this node; start the other nodes on their machines" },
-    { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair (required unless security is none)" },
+    { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
     { "nodes", OPTION_NODES, "N", "number of nodes in this process, without --rank [from the topology]" },
     { "topology", OPTION_TOPOLOGY, "SPEC", "communication graph, without --swarm [ring]" },
     { "transport", OPTION_TRANSPORT, "SPEC", "transport without --rank: sim or inproc [inproc]" },

@@ -174,7 +174,7 @@ static const command_option options[] = { { "json", OPTION_JSON, NULL, "print an
                                           { "swarm", OPTION_SWARM, "FILE",
                                             "ask over the network: the description that has ENDPOINT" },
                                           { "certificate", OPTION_CERTIFICATE, "FILE",
-                                            "key pair of any node of that swarm (required unless security is none)" },
+                                            "key pair of any node of that swarm (if and only if security is curve)" },
                                           WEB_OPTION(OPTION_WEB),
                                           { NULL, 0, NULL, NULL } };
 const command status_command = { "status", "Show the state of a running node",

@@ -86,14 +86,27 @@ serve(member *self, web_page *page)
     return st;
 }
 
+static p2p_status
+take_identity(member *self, const char *description, const char *certificate)
+{
+    const char *security = p2p_swarm_get(self->swarm, "security");
+
+    if (strcmp(security, "curve") == 0)
+        return certificate != NULL ? read_identity(self, certificate) : find_identity(self, description);
+    if (certificate == NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "%s: security %s has no encryption: expected security curve, or no --certificate",
+                    description, security);
+}
+
 p2p_status
 status_page_serve(web_page *page, const char *description, const char *certificate)
 {
     member self = { 0 };
     p2p_status st = p2p_swarm_read(&self.swarm, description);
 
-    if (st == P2P_OK && strcmp(p2p_swarm_get(self.swarm, "security"), "curve") == 0)
-        st = certificate != NULL ? read_identity(&self, certificate) : find_identity(&self, description);
+    if (st == P2P_OK)
+        st = take_identity(&self, description, certificate);
     if (st == P2P_OK)
         st = serve(&self, page);
     p2p_identity_clear(&self.identity);

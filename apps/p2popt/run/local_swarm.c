@@ -116,7 +116,7 @@ local_swarm_new(local_swarm **out, p2p_swarm *swarm, size_t nodes, const char *t
     self->description = swarm;
     self->description_fd = -1;
     self->byzantine = byzantine;
-    self->secured = strcmp(p2p_swarm_get(swarm, "security"), "none") != 0;
+    self->secured = strcmp(p2p_swarm_get(swarm, "security"), "curve") == 0;
     self->identities = calloc(nodes, sizeof *self->identities);
     self->polled = calloc(nodes, sizeof *self->polled);
     self->children = calloc(nodes, sizeof *self->children);
