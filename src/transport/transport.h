@@ -22,12 +22,12 @@ typedef struct {
 
 /** An event of the connection to a neighbour. */
 typedef enum {
-    P2PI_LINK_UP,       /* messages are delivered from now on */
-    P2PI_LINK_DOWN,     /* the connection has failed, and messages in transit may be lost */
-    P2PI_LINK_REFUSED,  /* the neighbour does not accept the key of this node */
-    P2PI_LINK_IMPOSTOR, /* the process at the address of the neighbour does not have its key */
-    P2PI_LINK_REMOVED,  /* the key of the neighbour is no longer accepted */
-    P2PI_LINK_REPLACED  /* a new key of the neighbour replaces its last one */
+    P2PI_LINK_UP,           /* messages are delivered from now on */
+    P2PI_LINK_DOWN,         /* the connection has failed, and messages in transit may be lost */
+    P2PI_LINK_REFUSED,      /* the neighbour does not accept the key of this node */
+    P2PI_LINK_NO_HANDSHAKE, /* connections to its address end before their handshake is complete */
+    P2PI_LINK_REMOVED,      /* the key of the neighbour is no longer accepted */
+    P2PI_LINK_REPLACED      /* a new key of the neighbour replaces its last one */
 } p2pi_link_event;
 
 /** Callbacks of a link. It calls them only from its own functions, on the same thread. */

@@ -240,7 +240,7 @@ control_socket_ask(const char *endpoint, json_t *request, json_t **answer)
         *answer = json_loadfd(fd, 0, NULL);
     close(fd);
     if (*answer == NULL)
-        return p2p_fail(P2P_EIO, "%s: the node does not answer: it may belong to another user", path);
+        return p2p_fail(P2P_EIO, "%s: the node does not answer: check that it runs as this user", path);
     if ((error = json_string_value(json_object_get(*answer, "error"))) == NULL)
         return P2P_OK;
     st = p2p_fail(P2P_EREFUSED, "%s: %s", path, error);

@@ -149,11 +149,10 @@ changed(void *user, size_t i, p2pi_link_event event)
                                    event == P2PI_LINK_UP ? P2PI_SIGN_CONNECTED : P2PI_SIGN_DISCONNECTED);
     else if (event == P2PI_LINK_REFUSED)
         p2pi_starting_refused(self, i, 0, "its swarm description does not have this node's key");
-    else if (event == P2PI_LINK_IMPOSTOR) {
-        p2p_fail(P2P_EREFUSED, "the process at its endpoint does not hold the key of node %u",
-                 self->node.near.peers[i]);
-        p2pi_members_explain(self->members, i, p2p_last_error());
-    } else if (event == P2PI_LINK_REMOVED)
+    else if (event == P2PI_LINK_NO_HANDSHAKE)
+        p2pi_members_explain(self->members, i,
+                             "its endpoint accepts connections, but they end before the handshake is complete");
+    else if (event == P2PI_LINK_REMOVED)
         p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "its key was removed from the swarm description"));
     else
         replace(self, i);

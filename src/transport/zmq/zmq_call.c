@@ -31,7 +31,8 @@ exchange(void *socket, const char *endpoint, const uint8_t *message, size_t size
     while (zmq_send(socket, message, size, 0) < 0 || zmq_msg_recv(&got, socket, 0) < 0)
         if (p2pi_clock() >= until) {
             zmq_msg_close(&got);
-            return p2p_fail(P2P_ETIMEDOUT, "%s: no answer in %s: no node listens there, or it does not know this key",
+            return p2p_fail(P2P_ETIMEDOUT,
+                            "%s: no answer in %s: check that the node runs, and that it has this description",
                             endpoint, p2p_quantity_format(P2P_TIME, seconds).s);
         }
     *len = zmq_msg_size(&got);

@@ -11,10 +11,10 @@
 enum {
     RECONNECT_FIRST = 20, /* milliseconds */
     RECONNECT_MOST = 1000,
-    RETRY = 1,         /* seconds until a refused connection is tried again, which ZeroMQ does not do */
-    UNREACHABLE = 3,   /* seconds in which only the neighbour can connect, after which it counts as behind NAT */
-    BUSY = 1,          /* seconds in which handshakes may fail because another one of this address is in progress */
-    IMPOSTOR_SIGNS = 3 /* consecutive handshakes that fail without a reason before an impostor is reported */
+    RETRY = 1,       /* seconds until a refused connection is tried again, which ZeroMQ does not do */
+    UNREACHABLE = 3, /* seconds in which only the neighbour can connect, after which it counts as behind NAT */
+    BUSY = 1,        /* seconds in which handshakes may fail because another one of this address is in progress */
+    FAILURES_MIN = 3 /* consecutive handshakes that fail without a reason before this is reported */
 };
 
 static int
@@ -77,13 +77,13 @@ translate(p2pi_zmq_peer *self, int seen, p2pi_link_event *event)
     } else if (seen == ZMQ_EVENT_DISCONNECTED)
         *event = P2PI_LINK_DOWN;
     else if (seen == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL) {
-        *event = P2PI_LINK_IMPOSTOR;
+        *event = P2PI_LINK_NO_HANDSHAKE;
         if (self->failures++ == 0)
             self->failing_since = p2pi_clock();
-        return self->failures >= IMPOSTOR_SIGNS && p2pi_clock() - self->failing_since > BUSY;
+        return self->failures >= FAILURES_MIN && p2pi_clock() - self->failing_since > BUSY;
     } else {
         self->retry_at = p2pi_clock() + RETRY;
-        *event = seen == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH ? P2PI_LINK_REFUSED : P2PI_LINK_IMPOSTOR;
+        *event = seen == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH ? P2PI_LINK_REFUSED : P2PI_LINK_NO_HANDSHAKE;
     }
     return 1;
 }

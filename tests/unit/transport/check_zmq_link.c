@@ -69,7 +69,7 @@ changed(void *user, size_t neighbour, p2pi_link_event event)
     p->up += event == P2PI_LINK_UP;
     p->down += event == P2PI_LINK_DOWN;
     p->refused += event == P2PI_LINK_REFUSED;
-    p->impostor += event == P2PI_LINK_IMPOSTOR;
+    p->impostor += event == P2PI_LINK_NO_HANDSHAKE;
     p->removed += event == P2PI_LINK_REMOVED;
     p->replaced += event == P2PI_LINK_REPLACED;
 }
