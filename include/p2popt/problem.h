@@ -67,14 +67,17 @@ typedef struct {
     double smoothness, convexity; /* L_i and mu; 0: unknown, step=auto refuses an unknown L */
     /**
      * The set, the same at all nodes, in the words of p2popt-problems(7): "simplex", "(box:lo=0,hi=1)", or one for
-     * each layer, "simplex|ball:r=2". NULL: none. The text is not kept.
+     * each layer, "simplex|ball:r=2". NULL: none. The text is not kept. Neighbours with different sets refuse each other.
      */
     const char *set;
-    /** Instead of set: x = the nearest point of Z, or prox_{step r}(x) of a common regulariser. */
+    /**
+     * Instead of set: x = the nearest point of Z, or prox_{step r}(x) of a common regulariser. It must be the same at
+     * all nodes. Neighbours compare its results at 14 points, with entries from 2e-4 to 3e7 in magnitude.
+     */
     p2p_status (*prox)(void *user, double step, p2p_vec x);
     /** psi(x), where prox is that of a common regulariser. NULL: a set. */
     p2p_status (*regulariser)(void *user, p2p_view x, double *psi);
-    /** h = Hessian of f_i over all samples at x, times v. NULL: methods that need it refuse. */
+    /** h = Hessian of f_i over all samples at x, times v. A Hessian takes dim calls. NULL: Newton methods refuse. */
     p2p_status (*hvp)(void *user, p2p_view x, p2p_view v, p2p_vec h);
     /**
      * x = x_0, which must be the same at all nodes: drawn from a seed that all have, not from the node's data. x comes

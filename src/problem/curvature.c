@@ -33,6 +33,29 @@ hessian_by_columns(p2p_problem *self, const double *x, double *hessian)
     return P2P_OK;
 }
 
+/* The products of a program have the element type of the node. */
+static p2p_status
+hessian_of_program(p2p_problem *self, p2p_view x, double *hessian)
+{
+    const size_t d = self->dim;
+    double *work = p2pi_problem_hessian_work(self, 2 * d);
+    p2p_status st = work != NULL ? P2P_OK : P2P_ENOMEM;
+
+    for (size_t k = 0; k < d && st == P2P_OK; k++) {
+        const p2p_vec unit = { work, d, self->type }, column = { work + d, d, self->type };
+
+        p2p_vec_set(unit, k, 1);
+        if (self->muted)
+            p2p_vec_copy(column, p2p_view_of(unit));
+        else
+            st = p2p_problem_hvp(self, x, p2p_view_of(unit), column);
+        p2p_vec_set(unit, k, 0);
+        for (size_t i = 0; i < d; i++)
+            hessian[i * d + k] = p2p_vec_get(p2p_view_of(column), i);
+    }
+    return st;
+}
+
 p2p_status
 p2p_problem_hessian(p2p_problem *self, p2p_view x, double *hessian)
 {
@@ -41,11 +64,15 @@ p2p_problem_hessian(p2p_problem *self, p2p_view x, double *hessian)
 
     if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK)
         return st;
-    if (self->vt == NULL || (self->vt->hessian == NULL && self->vt->hvp == NULL))
+    if (self->vt == NULL && self->user.hvp == NULL)
+        return p2pi_call_lacks(self, "Hessian: expected a problem table with the function hvp");
+    if (self->vt != NULL && self->vt->hessian == NULL && self->vt->hvp == NULL)
         return p2pi_call_lacks(self, "Hessian");
     if (self->dim > most)
         return p2p_fail(P2P_ENOTSUP, "problem \"%s\": a Hessian of %zu x %zu: expected at most %zu", self->spec,
                         self->dim, self->dim, most);
+    if (self->vt == NULL)
+        return hessian_of_program(self, x, hessian);
     memset(hessian, 0, self->dim * self->dim * sizeof *hessian);
     st = self->vt->hessian != NULL ? self->vt->hessian(self, p2pi_call_entries(x, self->x), hessian)
                                    : hessian_by_columns(self, p2pi_call_entries(x, self->x), hessian);

@@ -61,6 +61,7 @@ struct p2p_problem {
     unsigned flags;
     unsigned other_owners;
     p2pi_domain domain;
+    int muted; /* a rehearsal must not call the program, so its Hessian counts as the identity */
     p2p_dtype type;
     const p2p_data *data;
     size_t node, nodes;

@@ -68,6 +68,12 @@ p2pi_prox_parse(p2pi_prox *out, p2pi_span text)
 }
 
 void
+p2pi_prox_format(const p2pi_prox *self, char *text, size_t cap)
+{
+    p2pi_spec_format(&regularisers[self->kind], self, text, cap);
+}
+
+void
 p2pi_prox_apply(const p2pi_prox *self, double step, p2p_vec x)
 {
     (x.type == P2P_F32 ? apply_f32 : apply_f64)(self, step, x);

@@ -13,10 +13,12 @@ typedef struct {
     double a, b; /* lambda; lo, hi; radius; total */
 } p2pi_prox;
 
-/** What the option's help says is allowed. */
 /** Parentheses around the text are taken off: they protect a comma. @return P2P_EPARSE, P2P_EINVAL: the message
  * lists what is allowed. */
 p2p_status p2pi_prox_parse(p2pi_prox *out, p2pi_span text);
+
+/** Write the canonical spec. */
+void p2pi_prox_format(const p2pi_prox *self, char *text, size_t cap);
 
 /** x = prox_{step r}(x) = argmin_z r(z) + ||z - x||^2 / (2 step): for a set the nearest point, whatever the step. */
 void p2pi_prox_apply(const p2pi_prox *self, double step, p2p_vec x);

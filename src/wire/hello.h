@@ -27,6 +27,7 @@ enum {
 typedef struct {
     uint8_t bytes[P2PI_HELLO_MAX];
     size_t len;
+    int is_draft; /* a value is still missing, so it must not be sent */
 } p2pi_hello;
 
 /** Append a field. P2P_ENOSPC if it does not fit. */

@@ -187,17 +187,18 @@ allocate(p2pi_newton *self, p2p_context *m, size_t packed, size_t numbers)
 }
 
 /*
- * The problems without a smoothness constant are not convex. The hinge loss has no curvature at x_0, so full steps jump
- * between its linear pieces. Only option 1 can use such Hessians.
+ * An indefinite Hessian needs L for a gradient step. The hinge loss has no curvature at x_0, so full steps jump between
+ * its linear pieces. Only option 1 can use such Hessians.
  */
 static p2p_status
 check_curvature(const p2pi_newton *self, const p2p_context *m)
 {
     const int hinge = strncmp(p2p_problem_spec(m->problem), "svm", 3) == 0;
+    const int convex = !(p2p_problem_flags(m->problem) & P2P_PROBLEM_NONCONVEX);
     double L, mu;
     const p2p_status st = p2p_problem_constants(m->problem, &L, &mu);
 
-    if (st != P2P_OK || (L > 0 && !hinge) || self->option == 1)
+    if (st != P2P_OK || ((L > 0 || convex) && !hinge) || self->option == 1)
         return st;
     if (hinge)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\": full Newton steps diverge on problem svm; use newton-tracking",

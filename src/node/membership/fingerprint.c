@@ -8,6 +8,7 @@
 #include "engine/chunks.h"
 #include "engine/engine_config.h"
 #include "problem/problems.h"
+#include "problem/set_summary.h"
 #include "swarm/catalogue.h"
 #include "swarm/granularity.h"
 
@@ -77,12 +78,31 @@ add_type(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *prob
                           f16, bf16);
 }
 
+/* The spec of a built-in problem determines its kind and its set. Those of a program must be compared. */
+static p2p_status
+add_program(p2pi_hello *hello, const p2p_problem *problem)
+{
+    const unsigned flags = p2p_problem_flags(problem);
+    const p2p_status st =
+        p2pi_hello_add(hello, "problem", "%s%s%s", p2p_problem_spec(problem),
+                       flags & P2P_PROBLEM_GAME ? ", a game" : "", flags & P2P_PROBLEM_NETWORK ? ", a network" : "");
+    p2p_text set;
+
+    p2pi_problem_set_summary(problem, &set);
+    return st == P2P_OK ? p2pi_hello_add(hello, "set or regulariser", "%s", set.s) : st;
+}
+
 static p2p_status
 add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *problem)
 {
-    p2p_status st = problem != NULL ? p2pi_hello_add(hello, "problem", "%s", p2p_problem_spec(problem))
-                                    : add_spec(hello, node, P2P_FAMILY_PROBLEM, node->values->problem.s);
+    p2p_status st;
 
+    if (problem == NULL)
+        st = add_spec(hello, node, P2P_FAMILY_PROBLEM, node->values->problem.s);
+    else if (p2pi_problem_is_built_in(problem))
+        st = p2pi_hello_add(hello, "problem", "%s", p2p_problem_spec(problem));
+    else
+        st = add_program(hello, problem);
     if (st != P2P_OK || (st = add_type(hello, node, problem)) != P2P_OK)
         return st;
     return problem != NULL ? p2pi_hello_add(hello, "dimension", "%zu", node->dim)
@@ -135,8 +155,11 @@ add_layers(p2pi_hello *hello, const p2p_problem *problem)
     if (problem == NULL || p2pi_problem_is_built_in(problem))
         return P2P_OK;
     for (size_t i = 0; i < problem->layer_count; i++)
-        hash = ((hash ^ problem->layers[i].rows) * prime ^ problem->layers[i].cols) * prime;
-    return p2pi_hello_add(hello, "model", "%zu layers%s, hash of their shapes %016llx", problem->layer_count,
+        hash = (((hash ^ problem->layers[i].rows) * prime ^ problem->layers[i].cols) * prime ^
+                problem->layers[i].flags) *
+               prime;
+    return p2pi_hello_add(hello, "model", "%zu layers%s, hash of their shapes and flags %016llx",
+                          problem->layer_count,
                           p2p_problem_flags(problem) & P2P_PROBLEM_UPDATES ? " updated in place" : "", hash);
 }
 
@@ -185,8 +208,24 @@ add_columns(p2pi_settings *out, const p2pi_node_state *node, const p2p_data *dat
     return p2pi_hello_close(&out->hello, names, data->schema.column_count + 1);
 }
 
+/* A draft has the length of the final hello. */
+static p2p_status
+add_prox(p2pi_hello *hello, p2p_problem *problem, int has_started)
+{
+    unsigned long long hash = 0;
+    p2p_status st;
+
+    if (problem == NULL || problem->user.prox == NULL)
+        return P2P_OK;
+    hello->is_draft = !has_started;
+    if (has_started && (st = p2pi_problem_probe_prox(problem, &hash)) != P2P_OK)
+        return st;
+    return p2pi_hello_add(hello, "function prox", "hash of its results %016llx", hash);
+}
+
 p2p_status
-p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem, const p2p_data *data)
+p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem, const p2p_data *data,
+                      int has_started)
 {
     p2p_status st;
 
@@ -194,7 +233,8 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
     if ((st = add_fixed(&out->hello, node, problem)) != P2P_OK || (st = add_layers(&out->hello, problem)) != P2P_OK)
         return st;
     out->run_id = p2pi_hello_fingerprint(&out->hello);
-    if ((st = add_window(&out->hello, problem)) != P2P_OK ||
+    if ((st = add_prox(&out->hello, problem, has_started)) != P2P_OK ||
+        (st = add_window(&out->hello, problem)) != P2P_OK ||
         (st = add_changeable(&out->hello, node->values, data)) != P2P_OK)
         return st;
     out->fingerprint = p2pi_hello_fingerprint(&out->hello);

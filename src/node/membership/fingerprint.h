@@ -17,8 +17,9 @@ typedef struct {
  *
  * @param problem NULL if the node makes it after pooling its columns.
  * @param data    the data that the node has read, or NULL.
+ * @param has_started 0: the program must not be called yet. If it has a function prox, the hello is only a draft.
  */
 p2p_status p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem,
-                                 const p2p_data *data);
+                                 const p2p_data *data, int has_started);
 
 #endif

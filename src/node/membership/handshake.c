@@ -15,8 +15,9 @@ static const double warn_after = 4; /* seconds without a connection until a warn
 struct p2pi_handshake {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    const uint8_t *hello;
+    uint8_t *hello;
     size_t hello_len;
+    int is_draft;
     const char *const *columns;
     double heartbeat_at; /* time of the last heartbeat of this node */
     double log_after;    /* seconds after the start at which the missing neighbours are logged next */
@@ -35,10 +36,24 @@ p2pi_handshake_new(p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_hello 
         return NULL;
     self->hello = memcpy(copy, hello->bytes, hello->len);
     self->hello_len = hello->len;
+    self->is_draft = hello->is_draft;
     for (size_t i = 0; i < node->near.degree; i++)
         self->of[i].hello_at = -INFINITY;
     node->sessions = self->of;
     return self;
+}
+
+int
+p2pi_handshake_has_draft(const p2pi_handshake *self)
+{
+    return self->is_draft;
+}
+
+void
+p2pi_handshake_update(p2pi_handshake *self, const p2pi_hello *hello)
+{
+    memcpy(self->hello, hello->bytes, self->hello_len);
+    self->is_draft = 0;
 }
 
 int
@@ -72,7 +87,8 @@ p2pi_handshake_connection(p2pi_handshake *self, size_t i, p2pi_link_event event)
 {
     if (event == P2PI_LINK_UP) {
         self->of[i].refused = 0;
-        p2pi_handshake_greet(self, i);
+        if (!self->is_draft)
+            p2pi_handshake_greet(self, i);
     } else if (event == P2PI_LINK_REPLACED)
         self->of[i] = (p2pi_session){ .hello_at = -INFINITY };
 }
@@ -225,8 +241,8 @@ warn_of_nat(const p2pi_handshake *self)
         if (endpoint != NULL && !p2pi_endpoint_is_local(endpoint) && !p2pi_is_vacant(node, i) &&
             !self->of[i].greeted && self->of[i].hello_at == -INFINITY && node->edges[i].why[0] == '\0')
             p2pi_node_log(node, 1,
-                          "node %u at %s has not started, or it and this node are both behind NAT or a firewall: "
-                          "one of two neighbours must accept connections",
+                          "node %u at %s has not answered. If it runs, check whether it and this node are "
+                          "both behind NAT or a firewall: one of two neighbours must accept connections",
                           node->near.peers[i], endpoint);
     }
 }

@@ -14,6 +14,11 @@ typedef struct p2pi_handshake p2pi_handshake;
 p2pi_handshake *p2pi_handshake_new(p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_hello *hello,
                                    const char *const *columns);
 
+/** Returns 1 while the hello is a draft. */
+int p2pi_handshake_has_draft(const p2pi_handshake *self);
+/** Replace the draft by the final hello, which has the same length. */
+void p2pi_handshake_update(p2pi_handshake *self, const p2pi_hello *hello);
+
 /** Returns 1 if the handshake is complete in both directions. */
 int p2pi_handshake_is_done(const p2pi_handshake *self, size_t i);
 

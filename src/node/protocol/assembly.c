@@ -95,7 +95,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
     if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK ||
         (st = p2pi_swarm_tolerance(config->swarm, &self->node.tolerated)) != P2P_OK ||
         (st = take_filter(self, config)) != P2P_OK || (st = p2pi_loading_begin(self, config->problem)) != P2P_OK ||
-        (st = p2pi_fingerprint_take(&settings, &self->node, self->given.problem, self->given.data)) != P2P_OK)
+        (st = p2pi_fingerprint_take(&settings, &self->node, self->given.problem, self->given.data, 0)) != P2P_OK)
         return st;
     return make_components(self, config, &settings);
 }
@@ -164,7 +164,9 @@ make_test_engine(p2pi_machine *self, double smoothness, double convexity)
     if ((zeros = calloc(self->node.dim, p2p_dtype_size(self->node.type))) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory for %zu entries", self->node.rank, self->node.dim);
     self->setup.start = (p2p_vec){ zeros, self->node.dim, self->node.type };
+    self->given.problem->muted = 1;
     st = p2pi_starting_engine(self, smoothness, convexity);
+    self->given.problem->muted = 0;
     self->setup.start.data = NULL;
     free(zeros);
     return st;

@@ -1,5 +1,6 @@
 /* Work that depends on the time: repeated messages and timeouts. The mode does this work during the rounds. */
 #include "base/fail.h"
+#include "node/membership/fingerprint.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/loading.h"
@@ -16,10 +17,28 @@ greet_all(p2pi_machine *self)
         p2pi_handshake_greet(self->handshake, i);
 }
 
+/* The hello has a hash of the results of the program's prox. Only a node that has started may call the program. */
+static p2p_status
+complete_hello(p2pi_machine *self)
+{
+    p2pi_settings settings;
+    p2p_status st;
+
+    if (!p2pi_handshake_has_draft(self->handshake))
+        return P2P_OK;
+    if ((st = p2pi_fingerprint_take(&settings, &self->node, self->given.problem, self->given.data, 1)) != P2P_OK)
+        return st;
+    self->node.fingerprint = settings.fingerprint;
+    p2pi_handshake_update(self->handshake, &settings.hello);
+    return P2P_OK;
+}
+
 void
 p2pi_machine_start(p2pi_machine *self, double now)
 {
     self->node.now = self->clock.started = self->clock.due = now;
+    if (!p2pi_ending_ok(self, complete_hello(self)))
+        return;
     p2pi_loading_report(self);
     greet_all(self);
     p2pi_starting_advance(self, 0);

@@ -4,6 +4,7 @@ Suite *choice_suite(void);
 Suite *host_suite(void);
 Suite *misuse_suite(void);
 Suite *own_loop_suite(void);
+Suite *preconditions_suite(void);
 Suite *saving_suite(void);
 Suite *simulator_suite(void);
 Suite *updates_suite(void);
@@ -11,8 +12,8 @@ Suite *updates_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { choice_suite(), host_suite(),      misuse_suite(), own_loop_suite(),
-                        saving_suite(), simulator_suite(), updates_suite() };
+    Suite *suites[] = { choice_suite(),        host_suite(),   misuse_suite(),    own_loop_suite(),
+                        preconditions_suite(), saving_suite(), simulator_suite(), updates_suite() };
 
     return run_suites(sizeof suites / sizeof *suites, suites);
 }

@@ -6,6 +6,7 @@ check_api_SOURCES = \
 	%D%/check_host.c \
 	%D%/check_misuse.c \
 	%D%/check_own_loop.c \
+	%D%/check_preconditions.c \
 	%D%/check_saving.c \
 	%D%/check_simulator.c \
 	%D%/check_updates.c \

@@ -1,0 +1,13 @@
+/* A text for the set or the regulariser of a problem, which nodes compare. */
+#ifndef P2PI_SET_SUMMARY_H
+#define P2PI_SET_SUMMARY_H
+
+#include <p2popt/problem.h>
+
+/** Call the program's `prox` at a few points, and hash the results. Different functions can have equal hashes. P2P_ENOMEM. */
+p2p_status p2pi_problem_probe_prox(p2p_problem *self, unsigned long long *out);
+
+/** Write "none", the canonical spec of the set, or "function prox". */
+void p2pi_problem_set_summary(const p2p_problem *self, p2p_text *out);
+
+#endif
