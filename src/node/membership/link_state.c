@@ -25,6 +25,7 @@ struct p2pi_link_state {
     p2pi_connectivity *graph;
     record *edges; /* each edge that has had an update */
     size_t count, capacity;
+    size_t logged;     /* nodes in reach according to the log */
     size_t failed;     /* nodes that are out of reach and have not left */
     double second;     /* start of the current second */
     double refresh_at; /* 0: not yet set */
@@ -39,7 +40,7 @@ p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_conne
 
     *graph = (p2pi_connectivity){ 0, p2p_swarm_size(node->swarm), (uint32_t)node->layout->figures.diameter, NAN };
     if (self != NULL)
-        *self = (p2pi_link_state){ .node = node, .outbox = outbox, .graph = graph };
+        *self = (p2pi_link_state){ .node = node, .outbox = outbox, .graph = graph, .logged = graph->reached };
     return self;
 }
 
@@ -208,6 +209,7 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
     const size_t n = p2p_swarm_size(node->swarm), reached = self->graph->reached, before = self->failed;
     char failed[200] = "";
 
+    self->logged = reached;
     mark_leavers(self, marks);
     self->failed = count_failed(node, marks);
     list_failed(marks, n, failed, sizeof failed);
@@ -227,15 +229,14 @@ update_graph(p2pi_link_state *self)
     const p2pi_node_state *node = self->node;
     const size_t n = p2p_swarm_size(node->swarm);
     uint32_t *marks = calloc(2 * n, sizeof *marks);
-    const size_t before = self->graph->reached;
-    const size_t reached = marks != NULL ? search_with_evidence(self, marks, marks + n) : before;
+    const size_t reached = marks != NULL ? search_with_evidence(self, marks, marks + n) : self->graph->reached;
 
     self->graph->reached = reached;
     self->graph->changed_at = node->now;
     self->graph->diameter = self->graph->down > 0 ? (uint32_t)n - 1 : (uint32_t)node->layout->figures.diameter;
     if (marks != NULL)
         p2pi_absences_update(&self->absences, node, marks);
-    if (reached != before)
+    if (reached != self->logged && marks != NULL && !self->absences.joining)
         log_reach(self, marks);
     free(marks);
 }
@@ -351,8 +352,9 @@ refresh(p2pi_link_state *self)
 }
 
 /*
- * A node that restarts has forgotten its versions, so an old update can win. Each end therefore corrects its edges at
- * a refresh, and as soon as a failed edge has carried two rounds. Returns 1 if it has done so.
+ * A node that restarts has forgotten its versions, so an old update can win. Each end therefore corrects its edges:
+ * at a refresh, as soon as a failed edge has carried two rounds, and at once if an edge is wrongly up. A node that joins
+ * waits with the last rule, because it would count as alone. Returns 1 if the node has corrected an edge.
  */
 static int
 correct_own_edges(p2pi_link_state *self, int refreshes)
@@ -360,14 +362,15 @@ correct_own_edges(p2pi_link_state *self, int refreshes)
     const p2pi_node_state *node = self->node;
     int corrected = 0;
 
-    for (size_t i = 0; (refreshes || self->graph->down > 0) && i < node->near.degree; i++) {
+    for (size_t i = 0; i < node->near.degree; i++) {
         const record *r = find(self, node->rank, node->near.peers[i]);
+        const int live = p2pi_takes_part(node, i);
 
         if (node->edges[i].standing == P2PI_AWAITED) /* the attempt to restore the edge may fail */
             continue;
-        if ((r == NULL || r->last.up) != p2pi_takes_part(node, i) &&
-            (refreshes || (r != NULL && node->edges[i].standing == P2PI_LIVE && node->round > r->round + 2))) {
-            p2pi_link_state_spread(self, i, p2pi_takes_part(node, i));
+        if ((r == NULL || r->last.up) != live &&
+            (refreshes || (live ? node->round > r->round + 2 : !self->absences.joining))) {
+            p2pi_link_state_spread(self, i, live);
             corrected = 1;
         }
     }
@@ -432,6 +435,10 @@ p2pi_link_state_repeat(p2pi_link_state *self, size_t i)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
+    /* The other edges of a node that joins have no update yet, and would count as up. */
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        if (k != i && !p2pi_takes_part(self->node, k) && is_up(self, self->node->rank, self->node->near.peers[k]))
+            p2pi_link_state_spread(self, k, 0);
     for (size_t k = 0; k < self->count; k++)
         p2pi_outbox_control(self->outbox, i, P2PI_LINK_STATE, self->node->round, bytes,
                             p2pi_edge_write(bytes, &self->edges[k].last));

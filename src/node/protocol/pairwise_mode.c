@@ -103,6 +103,7 @@ restore(p2pi_machine *self, size_t i)
         return;
     p2pi_pairwise_reset(self->pairwise, i);
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_EXPECTED);
+    p2pi_link_state_repeat(self->link_state, i);
     p2pi_changes_edge_up(self, i);
 }
 
