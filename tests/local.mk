@@ -56,6 +56,7 @@ once = \
 	%D%/examples.sh \
 	%D%/swarm/run.sh \
 	%D%/swarm/failed_sites.sh \
+	%D%/swarm/members.sh \
 	%D%/swarm/faults.sh \
 	%D%/swarm/control.sh \
 	%D%/swarm/attackers.sh \

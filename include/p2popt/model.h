@@ -35,6 +35,8 @@ typedef struct {
     double tolerance; /* 0: none */
     p2p_tolerance_state reached;
     uint32_t rounds;
+    const unsigned char
+        *ignored; /* a flag for each node whose data f leaves out, as of p2p_byzantine_nodes; may be NULL */
 } p2p_training;
 
 /**

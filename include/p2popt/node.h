@@ -155,10 +155,14 @@ typedef struct {
     uint32_t resumed;       /* round of the checkpoint from which the node resumed; 0: none */
     /* Seconds in gradients, in encoding, and in decoding with the update. NaN in p2p_swarm_run without on_health. */
     double compute, encode, decode;
-    double value;     /* f_i(x) with the common regulariser; NaN: config.values is 0, or the problem has no value */
+    /** f_i(x) with the common regulariser. The mean over the nodes in reach is their f. NaN: none, or no config.values. */
+    double value;
     size_t checked;   /* nodes whose data `residual` includes */
     double objective; /* P2P_END_TOLERANCE: f(x) of these nodes, with the common regulariser; else NaN */
-    /** All nodes that have been absent since this node started, in ascending order of rank. */
+    /**
+     * All nodes that have been absent since this node started, in ascending order of rank. With
+     * P2P_END_TOLERANCE, the list is that of the last check, so it names the nodes that `objective` leaves out.
+     */
     const p2p_absence *absences;
     size_t absence_count;
     /* Personalised model of this node, like x, and f_i there. No data and NaN: the method has none. */
@@ -293,8 +297,8 @@ P2P_API p2p_status p2p_node_open(p2p_node **out, const char *swarm_file, const c
  * openblas_set_num_threads(1), several nodes do not slow each other down, and results are equal on all machines.
  *
  * @return P2P_OK at an orderly end; P2P_EREFUSED (key, or the field of the description that differs); P2P_ETIMEDOUT
- *         (a neighbour is missing after connect-timeout, or all have failed); P2P_EDIVERGED; P2P_EUSER;
- *         P2P_ENOMEM; P2P_EINVAL (the run has ended, or the node has an own loop).
+ *         (a neighbour is missing after connect-timeout, all have failed, or too few are left for the aggregator);
+ *         P2P_EDIVERGED; P2P_EUSER; P2P_ENOMEM; P2P_EINVAL (the run has ended, or the node has an own loop).
  */
 P2P_API p2p_status p2p_node_run(p2p_node *self);
 

@@ -1,6 +1,7 @@
 /*
- * The objective of a whole swarm on one machine: f = (1/m) sum of f_i, over the m nodes that are not excluded. For a
- * game, it is the mean F of the operators. The solver finds the solution against which runs are measured.
+ * The objective of a whole swarm on one machine: f = (1/m) sum of f_i, over the m nodes that are not excluded. With
+ * weights=samples, the sum of their weights replaces m. For a game, the objective is the mean F of the operators. The
+ * solver finds the solution against which runs are measured.
  *
  * A point x has p2p_objective_dim doubles. One thread at a time may use an objective and its problems.
  */

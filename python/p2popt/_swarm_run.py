@@ -21,7 +21,7 @@ class SwarmRun:
     def __init__(
         self, swarm: Swarm, objective: Any, transport: str, byzantine: str | None, is_byzantine: Any
     ) -> None:
-        self._swarm, self._objective, self._is_byzantine = swarm, objective, is_byzantine
+        self._swarm, self._objective, self.is_byzantine = swarm, objective, is_byzantine
         self._stop, self._error = ffi.new("int *"), None
         self.rows: list[dict[str, float]] = []
         self.x = np.zeros(lib.p2p_objective_dim(objective))
@@ -36,7 +36,7 @@ class SwarmRun:
         on_report = ffi.callback("void(void *, p2p_report *)", self._report, onerror=self._fail)
         problem_of = ffi.callback("p2p_status(void *, size_t, p2p_problem **)", self._problem_of, onerror=self._fail)
         watch = sized("p2p_monitor_config", nodes=len(self._swarm), dim=self.x.size, on_round=on_round)
-        watch.objective, watch.ignored = self._objective, self._is_byzantine
+        watch.objective, watch.ignored = self._objective, self.is_byzantine
         self._monitor = new("p2p_monitor", lib.p2p_monitor_new, watch)
         attack = ffi.new("char[]", byzantine.encode()) if byzantine else ffi.NULL
         config = sized("p2p_node_config", swarm=self._swarm.handle, on_report=on_report, on_log=log_callback)
@@ -59,7 +59,7 @@ class SwarmRun:
 
     def _report(self, _user: Any, report: Any) -> None:
         check(lib.p2p_monitor_report(self._monitor, report))
-        if report.end and not self._is_byzantine[report.rank]:
+        if report.end and not self.is_byzantine[report.rank]:
             self.parameters = text(report.parameters)
             self.absences = ffi.new("p2p_absence[]", [report.absences[i] for i in range(report.absence_count)])
 

@@ -88,6 +88,7 @@ class Result:
         self.value, self.residual, self.seconds = last["value"], last["residual"], last["seconds"]
         self.rounds, self.bits = last["round"], last["bits_per_node"]
         self._rows, self._absences, self._objective = run.rows, run.absences, objective
+        self._is_byzantine = run.is_byzantine
         self._tolerance = float(swarm["tolerance"])
         self._problem = swarm["problem"]
         self._label = f"{swarm['method']}, {swarm['compressor']}"
@@ -113,7 +114,7 @@ class Result:
         """The model at x, which predicts for new rows. `model.save("model.json")` writes its file."""
         spec = ffi.new("char[]", self._problem.encode())
         training = sized("p2p_training", value=self.value, tolerance=self._tolerance, rounds=self.rounds)
-        training.problem = spec
+        training.problem, training.ignored = spec, self._is_byzantine
         training.absences, training.absence_count = self._absences, len(self._absences)
         if self._tolerance > 0:
             training.reached = lib.P2P_TOLERANCE_REACHED if self.end == "tolerance" else lib.P2P_TOLERANCE_MISSED

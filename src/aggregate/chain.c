@@ -121,6 +121,21 @@ p2pi_aggregator_tolerance(const char *spec, size_t neighbours, size_t *count)
     return st;
 }
 
+p2p_status
+p2pi_aggregator_minimum(const char *spec, size_t limit, size_t *count)
+{
+    p2pi_arena *arena;
+    p2pi_chain chain;
+    p2p_status st = p2pi_arena_new(&arena);
+
+    *count = 2;
+    if (st == P2P_OK && (st = p2pi_chain_parse(&chain, arena, spec)) == P2P_OK)
+        while (*count <= limit && p2pi_chain_check(&chain, P2P_ENOTSUP, *count, 1, 0) != P2P_OK)
+            ++*count;
+    p2pi_arena_destroy(&arena);
+    return st;
+}
+
 size_t
 p2pi_chain_attackers(const p2pi_chain_member *member, size_t refused)
 {

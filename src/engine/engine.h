@@ -132,6 +132,8 @@ void p2pi_engine_drop(p2pi_engine *self, size_t neighbour);
 int p2pi_engine_dropped(const p2pi_engine *self, size_t neighbour);
 /** Some edge of the swarm has failed or was restored. down: some edge is down now. */
 void p2pi_engine_changed(p2pi_engine *self, int down);
+/** Multiply the common regulariser by this factor from now on. At first it is 1. */
+void p2pi_engine_weigh_regulariser(p2pi_engine *self, double weight);
 /** With traits.centre: the means of the root leave out its own vectors from now on. */
 void p2pi_engine_abstain(p2pi_engine *self);
 /** Write the references of this node and the state that is equal at all nodes: traits.shared bytes. */

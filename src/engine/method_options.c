@@ -116,9 +116,11 @@ make_prox(p2pi_part *self)
 p2p_status
 p2p_prox(p2p_context *m, double step, p2p_vec x)
 {
+    const p2pi_part *part = p2pi_part_of(m);
+
     if (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX)
-        return p2p_problem_prox(m->problem, step, x);
-    p2pi_prox_apply(&p2pi_part_of(m)->prox, step, x);
+        return p2p_problem_prox(m->problem, part->prox_weight * step, x);
+    p2pi_prox_apply(&part->prox, part->prox_weight * step, x);
     return P2P_OK;
 }
 
@@ -132,6 +134,7 @@ p2pi_options_start(p2pi_part *self)
 
     self->chosen_step = m->step = self->options->step;
     m->clip = self->options->clip;
+    self->prox_weight = 1;
     if ((st = make_prox(self)) != P2P_OK || !(self->options->clip_value > 0))
         return st;
     st = p2pi_prox_parse(&self->box, p2pi_span_of("box:lo=-1,hi=1"));

@@ -34,6 +34,7 @@ typedef struct {
     const char *configured, *compressor; /* compressor of the swarm, before and after P2P_SCALED */
     double chosen_step;                  /* option step as the user has set it */
     p2pi_prox prox, box;                 /* of the options prox and clip-value */
+    double prox_weight;                  /* factor of the common regulariser */
     int begins_window;                   /* it sends after the previous parts have completed the stage (windows.h) */
 
     /* Set by `start`. */

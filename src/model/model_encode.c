@@ -154,7 +154,8 @@ site_json(const p2p_training *t, const p2p_schema *schema, size_t rank)
         listed && schema->site_names != NULL ? schema->site_names[rank] : p2p_swarm_endpoint(t->swarm, rank);
 
     return json_pack("{s:I, s:o, s:o, s:b}", "rank", (json_int_t)rank, "name", text_json(name), "rows",
-                     rows > 0 ? json_integer((json_int_t)rows) : json_null(), "contributed", 1);
+                     rows > 0 ? json_integer((json_int_t)rows) : json_null(), "contributed",
+                     t->ignored == NULL || !t->ignored[rank]);
 }
 
 static json_t *
@@ -168,13 +169,16 @@ sites_json(const p2p_training *t, const p2p_schema *schema)
         const p2p_absence *a = &t->absences[i];
         const int rejoined = a->until != P2P_STILL_ABSENT;
 
-        json_object_set_new(json_array_get(sites, a->rank), "contributed", json_boolean(rejoined));
+        if (!rejoined)
+            json_object_set_new(json_array_get(sites, a->rank), "contributed", json_false());
         json_array_append_new(failed, json_pack("{s:I, s:I, s:o}", "rank", (json_int_t)a->rank, "from_round",
                                                 (json_int_t)a->from, "until_round",
                                                 rejoined ? json_integer(a->until) : json_null()));
     }
-    for (size_t i = 0; i < t->unconfirmed_count; i++)
+    for (size_t i = 0; i < t->unconfirmed_count; i++) {
+        json_object_set_new(json_array_get(sites, t->unconfirmed[i]), "contributed", json_null());
         json_array_append_new(unconfirmed, json_integer(t->unconfirmed[i]));
+    }
     return json_pack("{s:o, s:o, s:o}", "sites", sites, "failed_sites", failed, "unconfirmed_sites", unconfirmed);
 }
 

@@ -23,6 +23,7 @@ libcore_la_SOURCES += \
 	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \
 	%D%/byzantine/phase_king.c %D%/byzantine/phase_king.h \
 	%D%/byzantine/proposals.c %D%/byzantine/proposals.h \
+	%D%/byzantine/shortage.c %D%/byzantine/shortage.h \
 	%D%/byzantine/signed_digests.c %D%/byzantine/signed_digests.h \
 	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
 	%D%/byzantine/transcript.c %D%/byzantine/transcript.h \
@@ -61,6 +62,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
 	%D%/protocol/synchronous_mode.c \
 	%D%/protocol/ticks.c \
+	%D%/protocol/weights.c %D%/protocol/weights.h \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
 	%D%/state/checkpoints.c %D%/state/checkpoints.h \
 	%D%/state/health_record.c %D%/state/health_record.h \

@@ -89,7 +89,7 @@ value_at(p2p_problem *problem, p2p_view x)
 
     if (p2p_problem_value(problem, x, NULL, 0, &f) != P2P_OK || p2p_problem_regulariser(problem, x, &psi) != P2P_OK)
         return NAN;
-    return f + psi;
+    return f + problem->weight * psi;
 }
 
 p2p_status
@@ -97,7 +97,7 @@ p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_vec g, p2pi
 {
     p2p_status st;
 
-    *out = (p2pi_evidence){ .nodes = 1, .radius = INFINITY };
+    *out = (p2pi_evidence){ .weight = problem->weight, .radius = INFINITY };
     if (problem->flags & P2P_PROBLEM_ZERO) {
         out->spread = pow(p2p_vec_distance(own, x), 2);
         p2p_vec_zero(g);
@@ -120,7 +120,7 @@ p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_vec g, p2pi
 void
 p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view sum)
 {
-    self->nodes += other->nodes;
+    self->weight += other->weight;
     self->value += other->value;
     self->smoothness += other->smoothness;
     self->convexity += other->convexity;
@@ -153,7 +153,7 @@ static p2p_status
 proximal_norm(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_evidence *e, p2p_vec y, double *norm)
 {
     const int game = (problem->flags & P2P_PROBLEM_GAME) != 0;
-    const double c = (game ? e->smoothness : e->convexity) / e->nodes;
+    const double c = (game ? e->smoothness : e->convexity) / e->weight;
     double change = 0;
     const p2p_status st = proximal_step(problem, x, g, 1 / c, y, &change);
     const double length = p2p_vec_norm2(p2p_view_of(y));
@@ -166,23 +166,23 @@ proximal_norm(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_evidence 
 p2p_status
 p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_vec sum, p2p_vec work, p2pi_bound *out)
 {
-    const double mu = e->convexity / e->nodes;
+    const double mu = e->convexity / e->weight;
     const p2p_view g = p2p_view_of(sum);
     double norm;
     p2p_status st = P2P_OK;
 
     *out = (p2pi_bound){ problem->flags & P2P_PROBLEM_ZERO ? e->spread : NAN, INFINITY };
-    p2p_vec_scale(sum, 1 / e->nodes);
+    p2p_vec_scale(sum, 1 / e->weight);
     if (has_duality_gap(problem)) {
         st = p2p_problem_duality_gap(problem, x, g, &out->error);
-        out->error = fabs(out->error) + 2 * e->rounding / e->nodes * p2p_vec_norm2(x);
+        out->error = fabs(out->error) + 2 * e->rounding / e->weight * p2p_vec_norm2(x);
     }
     if (has_duality_gap(problem) || mu <= 0)
         return st;
     norm = p2p_vec_norm2(g);
     if (problem->flags & P2P_PROBLEM_PROX)
         st = proximal_norm(problem, x, g, e, work, &norm);
-    norm += e->rounding / e->nodes;
+    norm += e->rounding / e->weight;
     out->error = problem->flags & P2P_PROBLEM_GAME ? norm / mu : norm * norm / (2 * mu);
     out->limit = mu * e->radius * e->radius / 8;
     return st;

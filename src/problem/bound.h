@@ -1,5 +1,5 @@
 /*
- * Upper bounds on the error of a point x, from the mean g of the full gradients of all nodes.
+ * Upper bounds on the error of a point x, from the weighted mean g of the full gradients of the nodes.
  *
  * If f is mu-strongly convex, f(y) + psi(y) >= f(x) + g'(y - x) + mu/2 |y - x|^2 + psi(y) for all y. The minimum of the
  * right side is at y = prox(x - g/mu), and it is at most f*. Without psi and without a set, this gives
@@ -18,8 +18,8 @@
 
 /** Numbers that accompany a sum of gradients. */
 typedef struct {
-    double nodes;
-    double value;                 /* sum of f_i(x) + psi(x); NaN: the problem has no value */
+    double weight;                /* sum of the weights w_i that the f_i include */
+    double value;                 /* sum of f_i(x) + w_i psi(x); NaN: the problem has no value */
     double smoothness, convexity; /* sums of L_i and of mu_i */
     double radius;                /* of the ball around x in which all mu_i hold */
     double rounding;              /* bound on the norm of the rounding error of the sum */

@@ -93,7 +93,9 @@ open_built_in(p2p_problem *self)
         if (self->data->own && (traits & P2PI_PROBLEM_WHOLE))
             return p2p_fail(P2P_EINVAL, "depends on the rows of all nodes: expected a shard rule other than own");
         self->samples = self->data->rows.rows;
-        if (weights != NULL && *(const int64_t *)((const char *)self->state + weights->offset) == 1) /* samples */
+        self->weighs_samples =
+            weights != NULL && *(const int64_t *)((const char *)self->state + weights->offset) == 1;
+        if (self->weighs_samples)
             self->weight = (double)self->nodes * (double)self->samples / (double)self->data->total;
     } else if (self->data != NULL && !(traits & P2PI_PROBLEM_VALUES))
         return p2p_fail(P2P_EINVAL, "draws its own data: expected no data set");

@@ -66,7 +66,8 @@ struct p2p_problem {
     const p2p_data *data;
     size_t node, nodes;
     uint64_t seed;
-    double weight;        /* f_i is multiplied by it: weights=samples */
+    int weighs_samples;   /* the option weights is samples */
+    double weight;        /* f_i is multiplied by it */
     double *x, *g;        /* a float node's vectors as doubles */
     double *hessian_work; /* from the first Hessian on */
     int have_constants;

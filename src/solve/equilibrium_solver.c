@@ -38,7 +38,7 @@ newton_step(const search *s)
     for (size_t i = 0; i < s->mean->count; i++) {
         if ((st = p2p_problem_hessian(s->mean->parts[i], view(s->dim, s->x), s->part)) != P2P_OK)
             return st;
-        p2p_vec_axpy(vec(all, s->jacobian), 1 / (double)s->mean->count, view(all, s->part));
+        p2p_vec_axpy(vec(all, s->jacobian), 1 / s->mean->weight, view(all, s->part));
     }
     p2p_vec_copy(vec(s->dim, s->next), view(s->dim, s->f));
     if (LAPACKE_dgesv(LAPACK_ROW_MAJOR, d, 1, s->jacobian, d, s->pivots, s->next, 1) != 0)
@@ -104,7 +104,7 @@ step_of(const search *s, double *step)
 
         if (st != P2P_OK)
             return st;
-        largest = fmax(largest, L);
+        largest = fmax(largest, L * ((double)s->mean->count / s->mean->weight));
     }
     if (!(largest > 0))
         return p2p_fail(P2P_ENOTSUP, "problem \"%s\": its Lipschitz constant is unknown",

@@ -18,12 +18,12 @@ p2pi_mean_evaluate(const p2pi_mean_problem *self, const double *x, double *value
         if (value != NULL) {
             if ((st = p2p_problem_value(self->parts[i], view(dim, x), NULL, 0, &part)) != P2P_OK)
                 return st;
-            *value += part / (double)self->count;
+            *value += part / self->weight;
         }
         if (g != NULL) {
             if ((st = p2p_problem_grad(self->parts[i], view(dim, x), NULL, 0, vec(dim, work))) != P2P_OK)
                 return st;
-            p2p_vec_axpy(vec(dim, g), 1 / (double)self->count, view(dim, work));
+            p2p_vec_axpy(vec(dim, g), 1 / self->weight, view(dim, work));
         }
     }
     return P2P_OK;

@@ -7,6 +7,7 @@
 typedef struct {
     p2p_problem **parts; /* of doubles. The first one provides the common regulariser or set */
     size_t count, dim;
+    double weight; /* sum of the weights that the parts include. The mean divides by it */
 } p2pi_mean_problem;
 
 /** The mean value and the mean gradient, without the regulariser. Either may be NULL. Only g needs `work`. */

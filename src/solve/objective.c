@@ -1,6 +1,7 @@
 #include "solve/objective_state.h"
 
 #include "base/host.h"
+#include "problem/problems.h"
 #include "solve/double_vectors.h"
 
 #include <math.h>
@@ -36,6 +37,7 @@ form_mean(p2p_objective *self)
 
     memcpy(self->mean.parts, self->problems, self->nodes * sizeof *self->problems);
     self->mean.count = self->nodes;
+    self->mean.weight = (double)self->nodes;
     self->mean.dim = dim;
     if ((self->g = calloc(dim, 2 * sizeof *self->g)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for vectors of %zu entries", dim);
@@ -139,6 +141,7 @@ p2p_objective_exclude(p2p_objective *self, size_t rank)
         i += !self->excluded[lower];
     self->excluded[rank] = 1;
     mean->count--;
+    mean->weight -= self->problems[rank]->weight;
     memmove(&mean->parts[i], &mean->parts[i + 1], (mean->count - i) * sizeof *mean->parts);
     mean->parts[mean->count] = self->problems[rank];
     free(self->solution);

@@ -38,7 +38,7 @@ choose_step(search *s)
         if (!(L > 0))
             return p2p_fail(P2P_ENOTSUP, "problem \"%s\": its smoothness constant is unknown",
                             p2p_problem_spec(s->mean->parts[i]));
-        sum += L / (double)s->mean->count;
+        sum += L / s->mean->weight;
     }
     s->step = 1 / sum;
     return P2P_OK;

@@ -36,15 +36,14 @@ mean_hessian(const search *s)
     const size_t all = s->dim * s->dim;
     p2p_status st;
 
-    if ((st = p2p_problem_hessian(s->mean->parts[0], view(s->dim, s->x), s->hessian)) != P2P_OK ||
-        s->mean->count == 1)
+    if ((st = p2p_problem_hessian(s->mean->parts[0], view(s->dim, s->x), s->hessian)) != P2P_OK)
         return st;
     for (size_t i = 1; i < s->mean->count; i++) {
         if ((st = p2p_problem_hessian(s->mean->parts[i], view(s->dim, s->x), s->hessian_part)) != P2P_OK)
             return st;
         p2p_vec_axpy(vec(all, s->hessian), 1, view(all, s->hessian_part));
     }
-    p2p_vec_scale(vec(all, s->hessian), 1 / (double)s->mean->count);
+    p2p_vec_scale(vec(all, s->hessian), 1 / s->mean->weight);
     return P2P_OK;
 }
 
@@ -90,7 +89,7 @@ mean_product(const search *s, const double *v, double *h)
         if ((st = p2p_problem_hvp(s->mean->parts[i], view(s->dim, s->x), view(s->dim, v), vec(s->dim, s->work))) !=
             P2P_OK)
             return st;
-        p2p_vec_axpy(vec(s->dim, h), 1 / (double)s->mean->count, view(s->dim, s->work));
+        p2p_vec_axpy(vec(s->dim, h), 1 / s->mean->weight, view(s->dim, s->work));
     }
     return P2P_OK;
 }

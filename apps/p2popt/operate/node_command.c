@@ -67,7 +67,7 @@ typedef struct {
     node_validation validation;
     output_file metrics;
     p2p_report last;
-    double estimate; /* of f, for the model file; NaN: none */
+    node_estimate estimate; /* for the model file */
     int advised;
     int missed; /* a tolerance was set and not met */
 } node_run;
@@ -208,8 +208,7 @@ on_round(void *user, uint32_t round)
         data_file_advise(p2p_node_data(running), p2p_swarm_get(run->swarm, "data"),
                          p2p_swarm_get(run->swarm, "problem"));
     run->advised = 1;
-    if (isnan(run->estimate))
-        run->estimate = node_model_estimate(running, run->swarm, round, run->last.value);
+    node_model_estimate(&run->estimate, running, run->swarm, round, &run->last);
 }
 
 static void
@@ -532,7 +531,8 @@ write_results(node_run *run, const node_outcome *outcome)
 static int
 conclude(node_run *run, p2p_status st)
 {
-    const double estimate = isnan(run->estimate) ? node_model_saved_estimate(running, &run->last) : run->estimate;
+    const node_estimate saved = { node_model_saved_estimate(running, &run->last), run->last.round };
+    const node_estimate estimate = isnan(run->estimate.value) ? saved : run->estimate;
     const node_outcome outcome = { running, run->swarm, &run->last, &run->failed, has_reached(run), estimate };
     const int failure = st == P2P_OK ? write_results(run, &outcome) : report_failure(run, st);
 
@@ -588,7 +588,7 @@ run(int argc, char **argv)
                      .rank = -1,
                      .log_level = 2,
                      .report_fd = -1,
-                     .estimate = NAN,
+                     .estimate = { .value = NAN },
                      .last = { .value = NAN, .residual = NAN } };
     p2p_status st;
     int status;

@@ -32,17 +32,30 @@ close_solved(solved *self)
     free(self->x);
 }
 
+/* The values of the estimate must be from the sites that the file names. */
+static int
+has_estimate(const node_outcome *o)
+{
+    for (size_t rank = 0; rank < p2p_swarm_size(o->swarm); rank++) {
+        const p2p_absence *a = failed_sites_at(o->failed, rank);
+
+        if (a != NULL && (a->until != P2P_STILL_ABSENT ? a->until : a->from) >= o->estimate.round)
+            return 0;
+    }
+    return !isnan(o->estimate.value);
+}
+
 p2p_status
 node_model_write(const node_outcome *o, const char *folder)
 {
-    const int estimated = isnan(o->last->objective) && !isnan(o->estimate);
+    const int estimated = isnan(o->last->objective) && has_estimate(o);
     solved s = { NULL, NULL };
     p2p_status st = p2p_node_data(o->node) != NULL ? open_solved(&s, o) : P2P_OK;
     const p2p_training training = { .problem = p2p_swarm_get(o->swarm, "problem"),
                                     .data = p2p_swarm_get(o->swarm, "data"),
                                     .nodes = p2p_swarm_size(o->swarm),
                                     .swarm = o->swarm,
-                                    .value = estimated ? o->estimate : o->last->objective,
+                                    .value = estimated ? o->estimate.value : o->last->objective,
                                     .value_is_estimate = estimated,
                                     .tolerance = strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL),
                                     .reached = model_output_reached(o->reached),
@@ -89,16 +102,20 @@ node_model_saved_estimate(p2p_node *node, const p2p_report *last)
 }
 
 /* A mean needs about one round for each edge of a path. Twice as many leave a margin. */
-double
-node_model_estimate(p2p_node *node, p2p_swarm *swarm, uint32_t round, double own_value)
+void
+node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint32_t round, const p2p_report *last)
 {
-    kept_estimate kept = { own_value, strtod(p2p_swarm_get(swarm, "rounds"), NULL) };
+    kept_estimate kept = { last->value, strtod(p2p_swarm_get(swarm, "rounds"), NULL) };
     const p2p_topology *topology;
 
-    if (!isfinite(own_value) || p2p_swarm_topology(swarm, &topology) != P2P_OK ||
-        round + 2 * (p2p_topology_diameter(topology) + 1) < kept.rounds ||
-        p2p_node_mean(node, &kept.value, 1) != P2P_OK)
-        return NAN;
+    if (!isnan(self->value) || !isfinite(kept.value) || p2p_swarm_tolerated(swarm) > 0 ||
+        p2p_swarm_topology(swarm, &topology) != P2P_OK ||
+        round + 2 * (p2p_topology_diameter(topology) + 1) < kept.rounds)
+        return;
+    if (self->round == 0)
+        self->round = last->round;
+    if (p2p_node_mean(node, &kept.value, 1) != P2P_OK)
+        return;
     p2p_node_keep(node, &kept, sizeof kept);
-    return kept.value;
+    self->value = kept.value;
 }

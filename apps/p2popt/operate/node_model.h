@@ -4,13 +4,19 @@
 
 #include "run/failed_sites.h"
 
+/** An estimate of f. */
+typedef struct {
+    double value;   /* NaN: none */
+    uint32_t round; /* of the value that this node has sent; 0: none */
+} node_estimate;
+
 typedef struct {
     p2p_node *node;
     p2p_swarm *swarm;
     const p2p_report *last;
     const failed_sites *failed;
-    int reached;     /* 1 or 0; -1: there is no tolerance */
-    double estimate; /* of f; NaN: none */
+    int reached; /* 1 or 0; -1: there is no tolerance */
+    node_estimate estimate;
 } node_outcome;
 
 /** Write FOLDER/model.json. The node must have a solution. */
@@ -20,9 +26,11 @@ void node_model_explain(const node_outcome *outcome, FILE *out);
 
 /**
  * Only a run that ends at its tolerance computes f. For other runs, the nodes average their last reported f_i(x_i)
- * shortly before the last round. Call this after each round until it returns a number instead of NaN.
+ * shortly before the last round. Call this after each round. A robust swarm has no estimate, because its means leave
+ * sites out.
  */
-double node_model_estimate(p2p_node *node, p2p_swarm *swarm, uint32_t round, double own_value);
+void node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint32_t round,
+                         const p2p_report *last);
 /** The estimate from the checkpoint of a run that has done all its rounds before this start; else NaN. */
 double node_model_saved_estimate(p2p_node *node, const p2p_report *last);
 

@@ -57,6 +57,7 @@ failed_sites_merge(failed_sites *self, p2p_absence absence)
 void
 failed_sites_take(failed_sites *self, const p2p_report *report)
 {
+    memset(self->of, 0, self->nodes * sizeof *self->of);
     for (size_t i = 0; i < report->absence_count; i++)
         failed_sites_add(self, report->absences[i]);
     for (size_t i = 0; i < report->unconfirmed_count; i++)

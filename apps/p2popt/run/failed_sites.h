@@ -29,7 +29,7 @@ void failed_sites_add(failed_sites *self, p2p_absence absence);
  */
 void failed_sites_merge(failed_sites *self, p2p_absence absence);
 
-/** Add the absences and the unconfirmed notices of a report of one node. */
+/** Take the absences of a report of one node in place of the earlier ones, and add its unconfirmed notices. */
 void failed_sites_take(failed_sites *self, const p2p_report *report);
 
 /** The absence of a node, or NULL. self may be NULL. */

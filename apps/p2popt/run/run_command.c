@@ -370,7 +370,8 @@ write_results(local_run *run, const run_outcome *o, double *x)
                                     .value = o->last.value,
                                     .tolerance = strtod(p2p_swarm_get(run->swarm, "tolerance"), NULL),
                                     .reached = model_output_reached(run_reached(o)),
-                                    .rounds = o->last.round };
+                                    .rounds = o->last.round,
+                                    .ignored = run->is_byzantine };
     const model_output model = { local_objective_first(run->objective), x, training, &run->failed };
     char path[4200];
     int written;
@@ -397,6 +398,24 @@ explain_slowness(const local_run *run, const run_outcome *o, const double *x)
         slow_run_explain(&slow, run->json ? stderr : stdout);
 }
 
+static int
+is_absent(const local_run *run, size_t rank)
+{
+    const p2p_absence *absence = failed_sites_at(&run->failed, rank);
+
+    return absence != NULL && absence->until == P2P_STILL_ABSENT;
+}
+
+static size_t
+count_absent(const local_run *run)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < run->nodes; rank++)
+        count += (size_t)is_absent(run, rank);
+    return count;
+}
+
 static run_outcome
 outcome_of(const local_run *run, double seconds)
 {
@@ -406,7 +425,7 @@ outcome_of(const local_run *run, double seconds)
                             .choice = run->choice.rules.reason,
                             .nodes = run->nodes,
                             .dim = p2p_objective_dim(run->objective),
-                            .lost = failed_sites_count(&run->lost),
+                            .lost = count_absent(run),
                             .failed = &run->failed,
                             .optimum = p2p_objective_optimum(run->objective),
                             .seconds = seconds,
@@ -428,6 +447,35 @@ add_lost_processes(local_run *run)
         if (lost != NULL && (seen == NULL || seen->until != P2P_STILL_ABSENT))
             failed_sites_add(&run->failed, *lost);
     }
+}
+
+/* f and f* cover the nodes that are present at the end. A simulated node fails without a call of on_lost. */
+static void
+exclude_absent_nodes(local_run *run)
+{
+    size_t before, after;
+
+    p2p_objective_problems(run->objective, &before);
+    for (size_t rank = 0; rank < run->nodes; rank++)
+        if (is_absent(run, rank))
+            p2p_objective_exclude(run->objective, rank);
+    p2p_objective_problems(run->objective, &after);
+    if (after < before)
+        known_optimum_renew(run->optimum, run->objective);
+    for (size_t rank = 0; rank < run->nodes; rank++)
+        if (is_absent(run, rank))
+            p2p_monitor_report(run->monitor,
+                               &(p2p_report){ .size = sizeof(p2p_report), .rank = rank, .end = P2P_END_FAILED });
+}
+
+/* The monitor may have measured its last round while it still counted an absent node. */
+static void
+measure_again(const local_run *run, run_outcome *o, const double *x)
+{
+    if (p2p_objective_value(run->objective, x, &o->last.value) != P2P_OK)
+        o->last.value = NAN;
+    if (o->measure == P2P_GAP_SUBOPTIMALITY)
+        o->last.gap = o->last.value - o->optimum;
 }
 
 /* The run has no solution. Its JSON object has the usual members, with the figures of the last complete round. */
@@ -455,6 +503,8 @@ report_solution(local_run *run, double seconds, double *x)
     run_outcome outcome = outcome_of(run, seconds);
 
     p2p_monitor_result(run->monitor, x, NULL);
+    if (outcome.lost > 0)
+        measure_again(run, &outcome, x);
     outcome.output = run->output != NULL && write_results(run, &outcome, x) ? run->output : NULL;
     if (run->saving.resume && outcome.last.resumed >= strtoul(p2p_swarm_get(run->swarm, "rounds"), NULL, 10))
         fprintf(stderr, "p2popt run: nothing left to do: the checkpoints are from round %u, and --rounds is %s\n",
@@ -492,6 +542,8 @@ conclude(local_run *run, p2p_status st, double seconds)
     double *x = calloc(p2p_objective_dim(run->objective), sizeof *x);
 
     add_lost_processes(run);
+    if (solved)
+        exclude_absent_nodes(run);
     if (st == P2P_OK && !solved && in_processes(run) && end != P2P_END_STOPPED)
         st = p2p_fail(P2P_EREFUSED, "no node has finished the run%s", run->first_loss);
     run->end = st != P2P_OK ? P2P_END_FAILED : solved ? end : P2P_END_STOPPED;

@@ -21,7 +21,8 @@ typedef struct {
 
 /* The payload of a CHECK message. In all waves except SCHEDULE, a vector follows. */
 typedef struct {
-    uint64_t wave, sent;
+    uint32_t wave, nodes; /* nodes: number of terms of the sum */
+    uint64_t sent;
     schedule schedule;
     p2pi_evidence evidence;
 } payload;
@@ -37,6 +38,7 @@ typedef struct {
     uint32_t has_point;    /* the point is that of schedule.bound */
     uint64_t hops, copied; /* hops so far; hops before the iterate was copied */
     double bound, nodes;   /* for reports */
+    uint64_t terms;        /* nodes in the sum */
     p2pi_evidence evidence;
     p2pi_check_history history;
 } state;
@@ -142,7 +144,9 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
     for (size_t i = 0; wave != NO_WAVE && i < self->node->near.degree; i++)
         if (p2pi_takes_part(self->node, i) &&
             (wave == SCHEDULE || (wave == POINT ? self->role[i] != NO_CHILD : is_parent(self, i))))
-            send_to(self, i, &(payload){ wave, time_of(self, hop), self->s->schedule, self->s->evidence });
+            send_to(self, i,
+                    &(payload){ wave, (uint32_t)self->s->terms, time_of(self, hop), self->s->schedule,
+                                self->s->evidence });
     self->s->unsent = NO_WAVE;
 }
 
@@ -164,9 +168,9 @@ is_in_range(const payload *m, size_t n)
     const p2pi_evidence *e = &m->evidence;
 
     return m->wave >= SCHEDULE && m->wave <= GRADIENTS && m->schedule.made < m->sent && !(m->schedule.bound < 0) &&
-           m->schedule.nodes <= n && m->schedule.leader < n && m->schedule.parent < n && e->nodes >= 0 &&
-           e->nodes <= (double)n && e->smoothness >= 0 && e->convexity >= 0 && isfinite(e->convexity) &&
-           e->radius >= 0 && e->rounding >= 0 && e->spread >= 0;
+           m->schedule.nodes <= n && m->schedule.leader < n && m->schedule.parent < n && m->nodes <= n &&
+           e->weight >= 0 && isfinite(e->weight) && e->smoothness >= 0 && e->convexity >= 0 &&
+           isfinite(e->convexity) && e->radius >= 0 && e->rounding >= 0 && e->spread >= 0;
 }
 
 p2pi_change
@@ -262,8 +266,8 @@ lead(p2pi_optimality *self, uint64_t now, double bound, double delay)
     schedule p = { now, self->s->schedule.made, bound, .leader = self->node->rank };
 
     if (!isnan(bound)) {
-        p.nodes = (uint32_t)self->s->evidence.nodes;
-        p.value = self->s->evidence.value / p.nodes;
+        p.nodes = (uint32_t)self->s->terms;
+        p.value = self->s->evidence.value / self->s->evidence.weight;
     }
     p.delay = ends_run(self, &p) ? diameter : (uint32_t)fmin(fmax(delay, diameter + 1), UINT32_MAX);
     adopt(self, p, p.leader);
@@ -301,7 +305,7 @@ conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
     p2pi_bound b;
     const p2p_status st =
         p2pi_bound_at(self->problem, p2p_view_of(self->point), &s->evidence, self->sum, self->work, &b);
-    const int holds = b.error <= b.limit && includes_enough(self->node, (size_t)s->evidence.nodes);
+    const int holds = b.error <= b.limit && includes_enough(self->node, (size_t)s->terms);
 
     self->met_for =
         !holds && b.error <= fmin(b.limit, self->node->values->tolerance) ? self->node->graph.changed_at : NAN;
@@ -317,6 +321,7 @@ begin_sum(p2pi_optimality *self, uint32_t wave)
 {
     self->s->wave = wave;
     self->s->adding = 1;
+    self->s->terms = 1;
     for (size_t i = 0; i < self->node->near.degree; i++)
         self->role[i] = self->role[i] != NO_CHILD ? AWAITED_CHILD : NO_CHILD;
 }
@@ -356,7 +361,7 @@ take_mean(p2pi_optimality *self, p2p_view x)
         p2p_vec_copy(self->sum, p2p_view_of(self->point));
         return evaluate(self, p2p_view_of(self->sum), x);
     }
-    p2p_vec_scale(self->sum, 1 / self->s->evidence.nodes);
+    p2p_vec_scale(self->sum, 1 / (double)self->s->terms);
     st = p2p_problem_prox(self->problem, FLT_MIN, self->sum);
     return st == P2P_OK ? evaluate(self, p2p_view_of(self->sum), x) : st;
 }
@@ -378,6 +383,7 @@ apply(p2pi_optimality *self, size_t i, const payload *m, p2p_view x)
         return evaluate(self, p2p_view_of(self->work), x);
     else if (m->wave == s->wave && self->role[i] == AWAITED_CHILD) {
         self->role[i] = CHILD;
+        s->terms += m->nodes;
         p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
         p2pi_evidence_add(&s->evidence, &m->evidence, p2p_view_of(self->sum));
     }
@@ -428,10 +434,16 @@ p2pi_optimality_round(p2pi_optimality *self, p2p_view x)
     if (s->wave != SCHEDULE || s->schedule.delay > 0 || is_ending(self))
         return;
     s->copied = s->hops;
-    s->evidence = (p2pi_evidence){ .nodes = 1 };
+    s->evidence = (p2pi_evidence){ 0 };
     p2p_vec_copy(self->sum, x);
     begin_sum(self, ITERATES);
     completes(self);
+}
+
+int
+p2pi_optimality_awaits_point(const p2pi_optimality *self)
+{
+    return self->s->wave == ITERATES;
 }
 
 int

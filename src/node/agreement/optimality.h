@@ -45,6 +45,8 @@ p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *messa
 p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
 /** A round is complete. */
 void p2pi_optimality_round(p2pi_optimality *self, p2p_view x);
+/** Returns 1 if the iterates are added up. The check then has its nodes, and no result yet. */
+int p2pi_optimality_awaits_point(const p2pi_optimality *self);
 /** Returns 1 at the leader if only return-timeout keeps the run from ending. self may be NULL. */
 int p2pi_optimality_awaits_return(const p2pi_optimality *self);
 

@@ -54,6 +54,7 @@ typedef struct {
     uint32_t restored;     /* number of times that it was restored */
     uint16_t attempt;      /* number of the attempt to restore it, counted by the end with the lower rank */
     unsigned char leaving; /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
+    unsigned char was_up;  /* since both ends have started */
     char why[P2PI_WHY];    /* reason why the edge is down */
 } p2pi_edge_state;
 
@@ -93,7 +94,8 @@ typedef struct {
     /* written by node/protocol */
     double now;
     p2pi_phase phase;
-    uint32_t round; /* number of complete rounds, and of the current round */
+    uint32_t round;     /* number of complete rounds, and of the current round */
+    double mean_weight; /* of the f_i of the nodes in reach (protocol/weights.h) */
 
     /* written by one component each */
     const p2pi_edge_state *edges; /* members.c */

@@ -49,6 +49,25 @@ p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uin
             add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, (uint32_t)node->graph.reached, 0 });
 }
 
+int
+p2pi_absences_lacks(const p2pi_absences *self, uint32_t rank)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (self->list[i].rank == rank)
+            return self->list[i].until == P2P_STILL_ABSENT;
+    return 0;
+}
+
+void
+p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from)
+{
+    if (from->count == 0 ||
+        p2pi_grow("node", &self->list, &self->capacity, from->count, sizeof *self->list) != P2P_OK)
+        return;
+    memcpy(self->list, from->list, from->count * sizeof *self->list);
+    self->count = from->count;
+}
+
 const p2p_absence *
 p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node)
 {

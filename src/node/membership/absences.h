@@ -15,6 +15,10 @@ typedef struct {
 void p2pi_absences_join(p2pi_absences *self, const p2pi_node_state *node);
 /** The graph has changed. reached: by rank, not 0 for the reachable nodes. */
 void p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uint32_t *reached);
+/** Returns 1 if the node with this rank is absent now. */
+int p2pi_absences_lacks(const p2pi_absences *self, uint32_t rank);
+/** Copy the list of another record. Without memory, the list stays as it is. */
+void p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from);
 /** The list for a report. */
 const p2p_absence *p2pi_absences_list(p2pi_absences *self, const p2pi_node_state *node);
 

@@ -353,8 +353,8 @@ refresh(p2pi_link_state *self)
 
 /*
  * A node that restarts has forgotten its versions, so an old update can win. Each end therefore corrects its edges:
- * at a refresh, as soon as a failed edge has carried two rounds, and at once if an edge is wrongly up. A node that joins
- * waits with the last rule, because it would count as alone. Returns 1 if the node has corrected an edge.
+ * at a refresh, as soon as a failed edge has carried two rounds, and at once if the neighbour has sent no hello.
+ * A node that joins waits with the last rule, because it would count as alone. Returns 1 after a correction.
  */
 static int
 correct_own_edges(p2pi_link_state *self, int refreshes)
@@ -369,7 +369,8 @@ correct_own_edges(p2pi_link_state *self, int refreshes)
         if (node->edges[i].standing == P2PI_AWAITED) /* the attempt to restore the edge may fail */
             continue;
         if ((r == NULL || r->last.up) != live &&
-            (refreshes || (live ? node->round > r->round + 2 : !self->absences.joining))) {
+            (refreshes ||
+             (live ? node->round > r->round + 2 : !node->sessions[i].greeted && !self->absences.joining))) {
             p2pi_link_state_spread(self, i, live);
             corrected = 1;
         }
@@ -437,7 +438,8 @@ p2pi_link_state_repeat(p2pi_link_state *self, size_t i)
 
     /* The other edges of a node that joins have no update yet, and would count as up. */
     for (size_t k = 0; k < self->node->near.degree; k++)
-        if (k != i && !p2pi_takes_part(self->node, k) && is_up(self, self->node->rank, self->node->near.peers[k]))
+        if (k != i && !p2pi_takes_part(self->node, k) &&
+            find(self, self->node->rank, self->node->near.peers[k]) == NULL)
             p2pi_link_state_spread(self, k, 0);
     for (size_t k = 0; k < self->count; k++)
         p2pi_outbox_control(self->outbox, i, P2PI_LINK_STATE, self->node->round, bytes,

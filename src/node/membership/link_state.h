@@ -30,7 +30,7 @@ int p2pi_link_state_review(p2pi_link_state *self);
 int p2pi_link_state_correct(p2pi_link_state *self);
 /** On a complete graph: returns 1 if all edges between the nodes in reach are up. */
 int p2pi_link_state_is_clique(const p2pi_link_state *self);
-/** Send all known updates to a neighbour, before the edge to it is up. It then never counts failed nodes as reached. */
+/** Send all known updates to a neighbour that rejoins. */
 void p2pi_link_state_repeat(p2pi_link_state *self, size_t i);
 
 #endif

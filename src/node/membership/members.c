@@ -76,6 +76,7 @@ p2pi_members_set(p2pi_members *self, size_t i, p2pi_standing standing)
     self->live += (size_t)p2pi_takes_part(self->node, i);
     self->of[i].overdue = 0;
     if (standing == P2PI_LIVE) {
+        self->edges[i].was_up = 1;
         self->of[i].margin = MARGIN;
         self->paused_at = NAN;
     }
@@ -117,7 +118,7 @@ p2pi_members_greeted(p2pi_members *self, size_t i, int restarted)
     self->edges[i].attempt = 0;
     if (!restarted)
         return;
-    self->edges[i].leaving = 0;
+    self->edges[i].leaving = self->edges[i].was_up = 0;
     if (self->edges[i].standing == P2PI_DEPARTED)
         self->edges[i].standing = P2PI_ABSENT;
 }

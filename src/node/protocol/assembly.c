@@ -86,6 +86,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
                                     .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
                                     .rank = (uint32_t)config->rank,
                                     .session = self->setup.session,
+                                    .mean_weight = 1,
                                     .on_log = config->on_log,
                                     .user = config->user };
     self->mode = &p2pi_synchronous_mode;
@@ -94,6 +95,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
     self->run.began = self->end.requested_at = NAN;
     if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK ||
         (st = p2pi_swarm_tolerance(config->swarm, &self->node.tolerated)) != P2P_OK ||
+        (st = p2pi_shortage_init(&self->shortage, &self->node)) != P2P_OK ||
         (st = take_filter(self, config)) != P2P_OK || (st = p2pi_loading_begin(self, config->problem)) != P2P_OK ||
         (st = p2pi_fingerprint_take(&settings, &self->node, self->given.problem, self->given.data, 0)) != P2P_OK)
         return st;
@@ -130,6 +132,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_outbox_free(self->outbox);
     p2pi_inbox_free(self->inbox);
     p2pi_link_state_free(self->link_state);
+    free(self->checked.list);
     p2pi_start_values_free(self->start_values);
     p2pi_signed_digests_free(self->signed_digests);
     p2pi_model_transfer_free(self->model_transfer);

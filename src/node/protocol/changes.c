@@ -1,6 +1,7 @@
 #include "node/protocol/changes.h"
 
 #include "node/protocol/ending.h"
+#include "node/protocol/weights.h"
 
 #include <stdio.h>
 
@@ -10,6 +11,7 @@ p2pi_changes_graph(p2pi_machine *self)
     if (self->node.phase == P2PI_RUNNING)
         p2pi_engine_changed(self->engine, self->node.graph.down > 0);
     self->edges_changed = 1;
+    p2pi_weights_update(self);
     p2pi_missing_review(self->missing);
 }
 

@@ -13,6 +13,7 @@
  *     pairwise_mode.c     the operations for pairwise exchanges
  *     returning.c         restores edges, and makes the models equal again
  *     changes.c           drops edges
+ *     weights.c           finds the weight of the nodes in reach
  *     ending.c            ends the run
  *     recording.c         collects reports, health and checkpoints
  *     requests.c          changed options, means and kept data
@@ -33,6 +34,7 @@
 #include "node/agreement/termination.h"
 #include "node/agreement/tree_reduce.h"
 #include "node/byzantine/model_sync.h"
+#include "node/byzantine/shortage.h"
 #include "node/byzantine/signed_digests.h"
 #include "node/byzantine/stalls.h"
 #include "node/core/inbox.h"
@@ -73,6 +75,7 @@ struct p2pi_machine {
     p2pi_failure_detector *failure_detector;
     p2pi_quarantine *quarantine;
     p2pi_stalls *stalls; /* NULL: the aggregator is the mean */
+    p2pi_shortage shortage;
     p2pi_members *members;
     p2pi_link_state *link_state;
     p2pi_missing *missing;
@@ -124,9 +127,10 @@ struct p2pi_machine {
         uint32_t draw;
         int needs_root; /* the node is a worker, and has once lost its root */
     } run;
-    int edges_changed; /* changes.c, returning.c: an edge has changed since the models were made equal */
-    uint32_t drifting; /* returning.c: consecutive rounds in which the models may have differed */
-    struct {           /* recording.c */
+    p2pi_absences checked; /* rounds.c: the absences during the last optimality check */
+    int edges_changed;     /* changes.c, returning.c: an edge has changed since the models were made equal */
+    uint32_t drifting;     /* returning.c: consecutive rounds in which the models may have differed */
+    struct {               /* recording.c */
         uint32_t round;
         p2pi_traffic traffic;
     } resumed;

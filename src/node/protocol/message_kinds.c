@@ -8,6 +8,7 @@
 #include "node/protocol/returning.h"
 #include "node/protocol/rounds.h"
 #include "node/protocol/starting.h"
+#include "node/protocol/weights.h"
 
 /* ---- handshakes */
 
@@ -99,6 +100,7 @@ take_columns(p2pi_machine *self, p2pi_node_message *message)
     }
     if (change < P2PI_INVALID)
         p2pi_starting_advance(self, 0);
+    p2pi_weights_update(self); /* the message may have the rows of a late site */
     return change;
 }
 

@@ -25,6 +25,13 @@ p2pi_recording_point(const p2pi_machine *self)
                                                  : p2pi_engine_iterate(self->engine);
 }
 
+/* A node that fails or returns after the last check changes neither the solution nor its bound. */
+static p2pi_absences *
+absences_of(p2pi_machine *self)
+{
+    return self->end.reason == P2P_END_TOLERANCE ? &self->checked : p2pi_link_state_absences(self->link_state);
+}
+
 void
 p2pi_recording_report(p2pi_machine *self)
 {
@@ -38,8 +45,8 @@ p2pi_recording_report(p2pi_machine *self)
         .personal = p2pi_engine_personal(self->engine),
         .vectors_sent = self->mode->vectors_sent(self),
         .bits_sent = counts.bits - 8 * traffic.saved,
-        .absences = p2pi_absences_list(p2pi_link_state_absences(self->link_state), &self->node),
-        .absence_count = p2pi_link_state_absences(self->link_state)->count,
+        .absences = p2pi_absences_list(absences_of(self), &self->node),
+        .absence_count = absences_of(self)->count,
         .bytes_out = traffic.bytes_out,
         .bytes_in = traffic.bytes_in,
         .neighbours = self->node.near.degree,

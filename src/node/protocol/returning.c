@@ -102,6 +102,7 @@ use_state(p2pi_machine *self, size_t i, const uint8_t *state, size_t len)
         (catches_up(self, i) && p2pi_engine_follow(self->engine, state, len) != P2P_OK))
         return P2P_EPROTO;
     p2pi_changes_edge_up(self, i);
+    p2pi_link_state_repeat(self->link_state, i);
     p2pi_round_skip_repeat(self->round_skip, i);
     return P2P_OK;
 }
@@ -138,6 +139,7 @@ skip_to(p2pi_machine *self, uint32_t round)
     self->node.round = round;
 }
 
+/* A node that joins knows no failures. It would count failed nodes as reached, so the updates precede a new edge. */
 static void
 restore_edge(p2pi_machine *self, size_t i)
 {
@@ -149,7 +151,8 @@ restore_edge(p2pi_machine *self, size_t i)
         return;
     p2pi_members_set(self->members, i, P2PI_AWAITED);
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_REJOINED);
-    p2pi_link_state_repeat(self->link_state, i);
+    if (!self->node.edges[i].was_up)
+        p2pi_link_state_repeat(self->link_state, i);
     p2pi_requests_repeat(self, i);
     send_state(self, i);
     p2pi_returning_state(self, i);

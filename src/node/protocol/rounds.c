@@ -7,6 +7,7 @@
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
+#include "node/protocol/weights.h"
 
 #include <math.h>
 
@@ -97,6 +98,7 @@ p2pi_rounds_start(p2pi_machine *self, int joining)
     if (self->stalls != NULL)
         p2pi_stalls_start(self->stalls);
     open_edges(self, joining);
+    p2pi_weights_update(self);
     self->mode->start(self, joining);
     p2pi_health_record_round(self->health_record);
 }
@@ -220,6 +222,8 @@ advance_check(p2pi_machine *self)
 {
     if (self->optimality == NULL)
         return P2P_OK;
+    if (p2pi_optimality_awaits_point(self->optimality))
+        p2pi_absences_copy(&self->checked, p2pi_link_state_absences(self->link_state));
     return p2pi_optimality_hop(self->optimality, self->run.hops, p2pi_engine_iterate(self->engine),
                                p2pi_engine_counts(self->engine).bits);
 }
@@ -263,7 +267,10 @@ close_hop(p2pi_machine *self)
 static void
 choose_pace(p2pi_machine *self)
 {
-    if (p2pi_optimality_awaits_return(self->optimality) && self->termination.stop == P2PI_NEVER && self->run.hops > 0)
+    const int awaits =
+        p2pi_optimality_awaits_return(self->optimality) || p2pi_shortage_awaits_return(&self->shortage, &self->node);
+
+    if (awaits && self->termination.stop == P2PI_NEVER && self->run.hops > 0)
         self->run.rests_until = self->clock.due;
 }
 
@@ -276,6 +283,8 @@ close_round(p2pi_machine *self)
         return;
     self->run.activity = P2PI_BETWEEN;
     self->node.round++;
+    if (!p2pi_ending_ok(self, p2pi_shortage_round(&self->shortage, &self->node, p2pi_has_own_loop(self))))
+        return;
     if (self->optimality != NULL)
         p2pi_optimality_round(self->optimality, p2pi_engine_iterate(self->engine));
     if (self->option_changes != NULL && self->run.hops > 0)
@@ -379,7 +388,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
         if (self->setup.separate || self->mode->asynchronous)
             return;
     }
-    if (self->run.activity < P2PI_COMPUTING)
+    if (self->run.activity < P2PI_COMPUTING && self->node.phase == P2PI_RUNNING)
         begin_round(self);
 }
 

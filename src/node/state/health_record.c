@@ -192,7 +192,7 @@ value_at(p2pi_health_record *self, p2p_view x)
     if (p2p_problem_value(*self->problem, x, NULL, 0, &value) != P2P_OK ||
         p2p_problem_regulariser(*self->problem, x, &psi) != P2P_OK)
         return NAN;
-    return value + psi;
+    return value / self->node->mean_weight + psi;
 }
 
 static double

@@ -20,6 +20,7 @@ Suite *locale_suite(void);
 Suite *events_suite(void);
 Suite *requests_suite(void);
 Suite *recovery_suite(void);
+Suite *members_suite(void);
 Suite *double_sessions_suite(void);
 
 int
@@ -36,7 +37,7 @@ main(void)
         locale_suite(),      events_suite(),
         recovery_suite(),    double_sessions_suite(),
         requests_suite(),    control_suite(),
-        endings_suite(),
+        endings_suite(),     members_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -12,6 +12,7 @@ check_node_SOURCES = \
 	%D%/check_granularity.c \
 	%D%/check_link_state.c \
 	%D%/check_locale.c \
+	%D%/check_members.c \
 	%D%/check_node.c \
 	%D%/check_optimality.c \
 	%D%/check_column_statistics.c \

@@ -1,0 +1,14 @@
+/*
+ * With weights=samples, f_i includes the weight n m_i / N. These weights have the mean 1 only over all N rows. If the
+ * nodes in reach have the mean weight c, their objective is mean(f_i) / c + psi. The method finds its minimiser if it
+ * multiplies the common regulariser psi by c. Its step sizes stay valid, because the f_i do not change.
+ */
+#ifndef P2PI_WEIGHTS_H
+#define P2PI_WEIGHTS_H
+
+#include "node/protocol/components.h"
+
+/** Compute c for the node state and the engine. It is 1 if the rows of a node in reach are not known. */
+void p2pi_weights_update(p2pi_machine *self);
+
+#endif

@@ -1,0 +1,71 @@
+#!/bin/sh
+# Sites with tables of unequal size: the result refers to the rows of the sites that took part.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+# table RANK ROWS [SCALE [LEVEL]]: write the table of a site. Each site has another relation of x and y.
+table() {
+    mkdir -p site$1 && awk -v site=$1 -v rows=$2 -v scale=${3:-1} -v level=${4:-b} 'BEGIN {
+        print "u,v,kind,y"
+        for (i = 0; i < rows; i++) {
+            u = sin(7 * i + site); v = cos(3 * i * i + site)
+            printf "%.4f,%.4f,%s,%d\n", scale * u, v, i % 2 ? "a" : level, (u + (site - 1) * v + sin(5 * i) > 0 ? 1 : -1)
+        }
+    }' >site$1/t.csv
+}
+# describe [OPTION]...: make a swarm of four sites for $problem.
+describe() {
+    rm -rf swarm site?/model.json site?/log
+    "$P2POPT" init --nodes 4 --output swarm --shard own --data csv:label=y,scale=none:t.csv --problem $problem --search no \
+        --rounds 100000 --tolerance 1e-8 --round-timeout 2 --round-timeout-most 2 "$@" >hints &&
+        sed -i "s|tcp://127.0.0.1:|ipc://$work/$n-|" swarm/swarm.yaml
+}
+# node RANK [OPTION]...: start a site. $pidRANK is its process.
+node() {
+    (cd site$1 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --certificate ../swarm/node-$1.cert_secret --output . \
+        --allow-missing --rank "$@" >log 2>&1) &
+    eval "pid$1=$!"
+    started="$started $!"
+}
+# finishes RANK...: these sites end with status 0, and the last one has the optimum of their rows.
+finishes() {
+    echo u,v,kind,y >pooled.csv
+    for rank; do
+        eval "ends \$pid$rank 60"
+        is "$status" 0 "status of site $rank" || { tail site$rank/log; return 1; }
+        tail -n +2 site$rank/t.csv >>pooled.csv
+    done
+    "$P2POPT" solve --data csv:label=y,scale=none:pooled.csv --problem $problem --output pooled >solved &&
+        is "$(json reached <site$rank/model.json)" true reached &&
+        echo "$(json f <site$rank/model.json) $(json f <pooled/model.json)" | awk '{ print; exit ($1 - $2) ^ 2 > 1e-16 }'
+}
+contributed() { is "$(json sites <site$1/model.json | json contributed | xargs)" "$2" contributed; }
+
+table 0 600 && table 1 30 && table 2 40 && table 3 50 || exit 99
+large_site_fails() {
+    problem=$1
+    describe --topology complete --method $2 || return 1
+    node 0 --byzantine silent
+    for rank in 1 2 3; do node $rank; done
+    finishes 1 2 3 && contributed 3 "false true true true"
+    set -- $?
+    kill -9 $pid0
+    return $1
+}
+check "f and the bound are those of the remaining rows" large_site_fails logistic:lambda=0.5,weights=samples cold
+check "a 1-norm keeps its weight" large_site_fails elastic-net:l1=0.05,l2=0.1,weights=samples diana
+
+# The options are those of `run`, whose node 0 has 600 of the 720 rows.
+attacker_is_left_out() {
+    echo site,u,v,kind,y >all.csv && echo u,v,kind,y >pooled.csv || return 1
+    for rank in 0 1 2 3; do tail -n +2 site$rank/t.csv | sed "s/^/s$rank,/" >>all.csv; done
+    tail -q -n +2 site[123]/t.csv >>pooled.csv
+    set -- --problem logistic:lambda=0.5,weights=samples
+    "$P2POPT" solve "$@" --data csv:label=y,scale=none:pooled.csv --output pooled >solved &&
+        "$P2POPT" run "$@" --data csv:label=y,scale=none:all.csv --shard column:name=site --topology complete --method cold \
+            --byzantine silent@0 --transport sim --rounds 2000 --output . --json >run.json || return 1
+    is "$(json sites <model.json | json contributed | xargs)" "false true true true" contributed &&
+        echo "$(json f <model.json) $(json optimum <run.json) $(json f <pooled/model.json)" |
+        awk '{ print; exit ($1 - $3) ^ 2 + ($2 - $3) ^ 2 > 1e-16 }'
+}
+check "p2popt run measures the rows of the honest nodes" attacker_is_left_out
+plan

@@ -1,0 +1,126 @@
+/* Swarms in which nodes fail, leave or come late: the numbers must refer to the nodes that take part. */
+#include "node/protocol/components.h"
+#include "swarms.h"
+
+#include <math.h>
+
+#define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+
+static outcome out;
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+
+static void
+start(size_t nodes, p2pi_problem_of *problem_of, const char *const *keys)
+{
+    static const p2p_sim_links links = { .latency = 0.001 };
+    p2p_node_config config;
+
+    swarm = swarm_of(nodes, keys);
+    ck_ok(p2p_swarm_set(swarm, "round-timeout", "1"));
+    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", "2"));
+    ck_ok(p2p_swarm_set(swarm, "search", "no"));
+    config = config_of(swarm, &out);
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
+}
+
+static void
+teardown(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+static p2pi_machine *
+machine(size_t rank)
+{
+    return p2pi_sim_run_machine(run, rank);
+}
+
+static double
+now(void)
+{
+    return p2pi_sim_now(p2pi_sim_run_network(run));
+}
+
+/* Run until this time of the virtual clock, or until all nodes have ended. */
+static void
+run_until(double seconds)
+{
+    while (now() < seconds && p2pi_sim_run_step(run))
+        continue;
+}
+
+/* ---- nodes in reach */
+
+START_TEST(a_restarted_node_revives_no_other_node)
+{
+    start(5, quadratic_of, KEYS("rounds=1000000", _i ? "method=pairwise" : "method=cold"));
+    run_until(0.5);
+    for (size_t rank = 1; rank < 5; rank++)
+        p2pi_sim_run_kill(run, rank);
+    run_until(3);
+    ck_ok(p2pi_sim_run_revive(run, 1));
+    run_until(5);
+    ck_assert_uint_eq(machine(0)->node.graph.reached, 2);
+    ck_assert_uint_eq(machine(1)->node.graph.reached, 2);
+    ck_log(&out, "2 of 5 nodes are in reach");
+    if (_i == 0) /* without common rounds, an edge is up before the updates of its other end arrive */
+        ck_with_log(&out, strstr(out.log, "all 5 nodes") == NULL, "%s", "a node has counted failed nodes");
+}
+END_TEST
+
+/* ---- too few vectors */
+
+static const char *const robust[][2] = { { "topology=complete", "method=robust-gossip" },
+                                         { "topology=complete", "method=gd" },
+                                         { "topology=star", "method=gd" } };
+
+static void
+lose_two_of_four(size_t i, const char *rounds, const char *timeout)
+{
+    start(4, quadratic_of, KEYS(robust[i][0], robust[i][1], "aggregator=trimmed-mean:f=1", rounds, timeout));
+    run_until(0.1);
+    p2pi_sim_run_kill(run, 2);
+    p2pi_sim_run_kill(run, 3);
+}
+
+START_TEST(too_few_vectors_fail_the_run)
+{
+    lose_two_of_four(_i / 2, _i % 2 ? "rounds=300" : "rounds=1000000", "return-timeout=0");
+    run_until(20);
+    ck_fails(p2pi_sim_run_status(run), P2P_ETIMEDOUT, "too few vectors since round");
+    ck_log(&out, "2 of the 3 that it needs");
+    ck_assert_int_eq(out.end[0], P2P_END_FAILED);
+    ck_assert_int_eq(out.end[1], P2P_END_FAILED);
+}
+END_TEST
+
+START_TEST(too_few_vectors_wait_for_a_return)
+{
+    lose_two_of_four(_i, "rounds=1000", "return-timeout=60");
+    run_until(20);
+    ck_assert_int_eq(out.end[0], P2P_END_NONE);
+    ck_ok(p2pi_sim_run_revive(run, 2));
+    run_until(100);
+    ck_ok(p2pi_sim_run_status(run));
+    ck_assert_int_eq(out.end[0], P2P_END_ROUNDS);
+    ck_assert_int_eq(out.end[2], P2P_END_ROUNDS);
+}
+END_TEST
+
+Suite *
+members_suite(void)
+{
+    Suite *suite = suite_create("members");
+    TCase *tc = tcase_create("members");
+
+    tcase_set_timeout(tc, 120);
+    tcase_add_checked_fixture(tc, NULL, teardown);
+    tcase_add_loop_test(tc, a_restarted_node_revives_no_other_node, 0, 2);
+    tcase_add_loop_test(tc, too_few_vectors_fail_the_run, 0, 2 * COUNT(robust));
+    tcase_add_loop_test(tc, too_few_vectors_wait_for_a_return, 0, COUNT(robust));
+    suite_add_tcase(suite, tc);
+    return suite;
+}
