@@ -62,6 +62,7 @@ once = \
 	%D%/swarm/attackers.sh \
 	%D%/swarm/resume.sh \
 	%D%/swarm/changed_inputs.sh \
+	%D%/swarm/runs_in_turn.sh \
 	%D%/swarm/folders.sh \
 	%D%/swarm/hospitals.sh \
 	%D%/swarm/addresses.sh \

@@ -61,7 +61,7 @@ typedef enum {
     P2P_END_TOLERANCE, /* a bound has met the tolerance; the solution is the checked mean of the iterates */
     P2P_END_STOPPED,   /* a node was asked to stop, and all stopped after the same round */
     P2P_END_FAILED,    /* see the status and the message */
-    P2P_END_LEFT       /* p2p_node_leave: this node has ended, and the others continue */
+    P2P_END_LEFT       /* this node has left or is suspended, and the others continue */
 } p2p_end;
 
 /** A failure. The text is part of the struct, so later failures and other threads cannot change it. */
@@ -356,13 +356,22 @@ P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
 P2P_API void p2p_node_stop(p2p_node *self);
 
 /**
- * End this node after its current round. The other nodes continue without it, and do not wait for a timeout. Signal
+ * Leave the run for good after the current round. The other nodes continue, and do not wait for a timeout. Signal
  * handlers and other threads may call this function at any time.
  *
  * If the node has waited for the vector of a neighbour for a second, it ends within the round, without a checkpoint.
  * Before the first round, it ends at once, and the other nodes wait for its restart.
  */
 P2P_API void p2p_node_leave(p2p_node *self);
+
+/**
+ * As p2p_node_leave, but the next node of this rank rejoins the run, as after a failure. p2p_node_disconnect or
+ * p2p_node_destroy may follow at once.
+ *
+ * Without this call, a node leaves for good. The next node of its rank then waits until its neighbours have begun the
+ * next run, for at most connect-timeout.
+ */
+P2P_API void p2p_node_suspend(p2p_node *self);
 
 /**
  * Leave the swarm at once, without callback and checkpoint, and close the sockets. The solution, the health and the

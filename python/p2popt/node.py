@@ -49,10 +49,24 @@ def _linger() -> float:
     return 0.3 if isinstance(error, KeyboardInterrupt) else 5
 
 
+def _is_interrupted() -> bool:
+    """Return True during Ctrl-C or sys.exit, and while the program ends with an exception."""
+    if isinstance(sys.exception(), (KeyboardInterrupt, SystemExit)):
+        return True
+    return not threading.main_thread().is_alive() and hasattr(sys, "last_value")
+
+
+def _disconnect(node: Any) -> int:
+    """An interrupted program has not left on purpose, so its restart rejoins the run."""
+    if _is_interrupted():
+        lib.p2p_node_suspend(node)
+    return lib.p2p_node_disconnect(node, _linger())
+
+
 def _destroy(handle: Any, process: int, cleanup: contextlib.ExitStack, *_borrowed: Any) -> None:
     """A forked child, such as a data loader, has the node but not its threads."""
     if os.getpid() == process:
-        lib.p2p_node_disconnect(handle[0], _linger())
+        _disconnect(handle[0])
         lib.p2p_node_destroy(handle)
         cleanup.close()
 
@@ -264,7 +278,7 @@ class Node:
 
     def disconnect(self) -> None:
         """Leave the swarm without a change of x. The other nodes continue. `report` and `state` remain available."""
-        check(lib.p2p_node_disconnect(self._node, _linger()))
+        check(_disconnect(self._node))
 
     def leave(self) -> None:
         """Disconnect, and write the iterate to x."""
@@ -272,12 +286,17 @@ class Node:
         while not self._event.end:
             check(lib.p2p_node_step(self._node, self._event))
 
+    def suspend(self) -> None:
+        """As `close`, but the next node of this rank rejoins the run."""
+        lib.p2p_node_suspend(self._node)
+        self.close()
+
     def stop(self) -> None:
         """Ask all nodes to end after the same round. Continue until `next` returns False."""
         lib.p2p_node_stop(self._node)
 
     def close(self) -> None:
-        """Leave the swarm at once, and free the node. The other nodes continue, but a star waits for its centre."""
+        """Leave the run at once, and free the node. The next node of this rank begins a new run with the others."""
         self._close()
 
     def __enter__(self) -> "Node":

@@ -1,5 +1,6 @@
 """Nodes that pause, leave, fail and return during the training."""
 
+import logging
 import os
 import signal
 import time
@@ -31,6 +32,31 @@ def test_nodes_have_different_amounts_of_data(method, topology):
 
     rounds, accuracies = zip(*run(node, exact_swarm(4, method=method, topology=topology, round_timeout=1000)))
     assert rounds[1:] == (9, 15, 21) and accuracies[3] > 0.9
+
+
+def test_a_second_training_does_not_join_the_first():
+    waits = context.Event()
+
+    def node(swarm):
+        results = []
+        for target in 5.0, -5.0:
+            model, steps = nn.Linear(1, 1, bias=False), 0
+            optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=0.2), model, swarm)
+            while optimizer.round < 30:
+                optimizer.zero_grad()
+                (model(torch.ones(1)) - target).square().sum().backward()
+                optimizer.step()
+                steps += 1
+            if swarm.rank == 1 and target > 0:
+                assert waits.wait(PATIENCE)
+            optimizer.leave()
+            results.append((steps, round(model.weight.item(), 2)))
+            logger = logging.getLogger("p2popt")
+            logger.setLevel(logging.INFO)
+            logger.addFilter(lambda record: "still in the previous run" in record.getMessage() and waits.set())
+        return results
+
+    assert run(node, exact_swarm()) == [[(30, 5), (30, -5)]] * 2
 
 
 def test_a_pause_disconnects_no_node():

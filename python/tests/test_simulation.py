@@ -2,6 +2,8 @@
 
 import threading
 
+import contextlib
+
 import numpy as np
 import pytest
 from numpy.testing import assert_allclose
@@ -141,11 +143,75 @@ def test_a_restarted_node_ends_with_the_common_model(method):
             with p2popt.Node(swarm, x) as node:
                 while node.next() and node.round < last:
                     x -= 0.2 * (x - rank)
+                node.suspend()
             simulation.sleep(5)
         return x
 
     models = np.array(simulation.run(work))
     assert np.ptp(models, axis=0).max() < 1e-6 and abs(models - 1).max() < 0.2
+
+
+@pytest.mark.parametrize("end", ["rounds", "leave", "close"])
+@pytest.mark.parametrize("method, topology", [("sgd", "complete"), ("sgd", "star"), ("dgd", "ring"), ("dgd", "path")])
+def test_trainings_in_turn_are_separate_runs(method, topology, end):
+    """The slow node changes from run to run. Every second run has other settings and another dimension."""
+    rounds = 40 if end == "rounds" else 1000
+    simulation = p2popt.simulate(4, method=method, topology=topology, rounds=rounds, latency=0.01)
+
+    def work(swarm, rank):
+        results = []
+        for run in range(10):
+            x, steps = np.zeros(2 + run // 2), 0
+            with p2popt.Node(swarm.replace(seed=run // 2), x) as node:
+                while node.next() and node.round < 40:
+                    x -= 0.5 * (x - run)
+                    steps += 1
+                    simulation.sleep(3 * (steps == 40 and rank == run % 4))
+                simulation.sleep(5 * (rank == run % 4))
+                if end == "leave":
+                    node.leave()
+            results.append((steps, round(x[0], 1)))
+        return results
+
+    assert simulation.run(work) == [[(40, run) for run in range(10)]] * 4
+
+
+def test_a_node_that_has_left_is_told_why_it_waits():
+    def work(swarm, rank):
+        with p2popt.Node(swarm, np.zeros(2)) as node:
+            while node.next() and (rank > 0 or node.round < 3):
+                pass
+        if rank == 0:
+            with pytest.raises(p2popt.Timeout, match="still in the previous run"):
+                p2popt.Node(swarm, np.zeros(2)).next()
+        return node.round
+
+    assert p2popt.simulate(3, method="sgd", compute=1, rounds=300, connect_timeout=200).run(work) == [3, 300, 300]
+
+
+@pytest.mark.parametrize("error", [KeyboardInterrupt, SystemExit])
+def test_an_interrupted_node_rejoins_its_run(error):
+    def work(swarm, rank):
+        with contextlib.suppress(error), p2popt.Node(swarm, np.zeros(2)) as node:
+            while node.next():
+                if (rank, node.round) == (0, 3):
+                    raise error
+        if rank == 0:
+            with p2popt.Node(swarm, np.zeros(2)) as node:
+                assert node.next() and node.round >= 3
+
+    p2popt.simulate(3, method="sgd", compute=1, rounds=30).run(work)
+
+
+def test_a_state_is_bound_to_the_layers():
+    def work(swarm, rank):
+        with p2popt.Node(swarm, np.zeros(6), layers={"w": [2, 3]}) as node:
+            assert node.next() and node.next()
+            state = node.state()
+        with pytest.raises(p2popt.Refused, match="other settings"):
+            p2popt.Node(swarm, np.zeros(6), layers={"w": [3, 2]}, state=state)
+
+    p2popt.simulate(2, method="sgd").run(work)
 
 
 def test_nodes_with_different_formats_do_not_connect():

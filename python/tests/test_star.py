@@ -62,7 +62,7 @@ def test_means_continue_when_workers_return_in_different_rounds(skips, late):
             mean = node.mean(rank)
             if node.round == 4 and rank == 0:
                 simulation.sleep(1)
-                node.close()
+                node.suspend()
                 node = p2popt.Node(swarm, np.zeros(4))
                 for _ in range(skips):
                     node.next()
@@ -75,14 +75,14 @@ def test_means_continue_when_workers_return_in_different_rounds(skips, late):
 
 @pytest.mark.parametrize("norm", [nn.Identity, nn.BatchNorm1d])
 @pytest.mark.parametrize("restarts", [True, False])
-def test_workers_wait_for_a_centre_that_has_closed_its_node(restarts, norm):
+def test_workers_wait_for_a_centre_that_has_suspended_its_node(restarts, norm):
     simulation = simulate(3, "star", connect_timeout=50)
 
     def work(swarm, rank):
         model, optimizer = replica(swarm, norm=norm)
         train(model, optimizer, rank, range(3))
         if rank == 0:
-            optimizer._connection.replica.node.close()
+            optimizer._connection.replica.node.suspend()
             simulation.sleep(20 if restarts else 100)
             model, optimizer = replica(swarm, 7, norm)
         while optimizer.round < 12:
@@ -155,7 +155,7 @@ def test_the_first_gradient_of_a_restarted_node_is_at_the_current_model(method, 
             if node.round == 2:
                 state = node.state() if checkpoint else None
             if node.round == 20 and rank == restarted:
-                node.close()
+                node.suspend()
                 node, points = p2popt.Node(swarm, x := np.zeros(4), state=state), {}
             elif node.round == 20:
                 simulation.sleep(1)
@@ -178,7 +178,7 @@ def test_a_restarted_node_does_not_wait_for_a_node_that_left_before(aggregator):
         while node.next() and node.round < (25, 20, 20, 4)[rank]:
             rounds.append(node.round)
             if (node.round, rank) == (6, 0):
-                node.close()
+                node.suspend()
                 simulation.sleep(2.5)
                 node, rounds = p2popt.Node(swarm, np.zeros(4)), []
         node.close()
@@ -201,7 +201,7 @@ def test_a_node_that_has_just_joined_knows_the_age_of_its_model(delay):
             elif (node.round, rank) == (2, 2):
                 state = node.state()
             elif node.round == 40 and rank != 1:
-                node.close()
+                node.suspend()
                 simulation.sleep(delay * rank / 2)
                 node, lowest = p2popt.Node(swarm, x := np.zeros(4), state=state), np.inf
                 continue
@@ -224,7 +224,7 @@ def test_a_common_model_reaches_the_optimum_after_a_restart(topology, method, co
         while node.next():
             g[:] = x - optima[rank]
             if fails and (node.round, rank) == (20, restarted):
-                node.close()
+                node.suspend()
                 node, fails = p2popt.Node(swarm, x, g, smoothness=1, convexity=1), False
             elif node.round == 20:
                 simulation.sleep(1)
@@ -241,7 +241,7 @@ def test_a_restarted_optimizer_connects_with_the_current_model(restarted):
         (model, optimizer), models = replica(swarm), {}
         while optimizer.round < 12:
             if (optimizer.round, rank) == (3, restarted):
-                optimizer._connection.replica.node.close()
+                optimizer._connection.replica.node.suspend()
                 (model, optimizer), models = replica(swarm, 7), {}
                 optimizer.connect()
             models[optimizer.round] = flat(model)

@@ -53,7 +53,7 @@ forge(const p2pi_forgery *self, size_t i, p2pi_header h, p2pi_kind kind, const u
 static void
 forge_bye(const p2pi_forgery *self, size_t i, const p2pi_header *h)
 {
-    static const p2pi_bye bye = { P2P_END_FAILED, P2P_EDIVERGED, "forged failure of the attack bye" };
+    static const p2pi_bye bye = { P2P_END_FAILED, P2P_EDIVERGED, .reason = "forged failure of the attack bye" };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
     forge(self, i, *h, P2PI_BYE, bytes, p2pi_bye_write(bytes, &bye));

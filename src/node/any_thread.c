@@ -16,7 +16,14 @@ void
 p2p_node_leave(p2p_node *self)
 {
     if (self != NULL)
-        __atomic_store_n(&self->leave, 1, __ATOMIC_RELAXED);
+        __atomic_fetch_or(&self->leave, P2PI_LEAVE, __ATOMIC_RELAXED);
+}
+
+void
+p2p_node_suspend(p2p_node *self)
+{
+    if (self != NULL)
+        __atomic_fetch_or(&self->leave, P2PI_SUSPEND, __ATOMIC_RELAXED);
 }
 
 p2p_status

@@ -156,10 +156,26 @@ milliseconds_to_wait(const p2pi_machine *machine, double age)
     return left < 1 ? 1 : left > WAIT_RUNNING ? WAIT_RUNNING : (int)left;
 }
 
+static int
+leave_requests(const p2pi_driver *self)
+{
+    return self->leave != NULL ? __atomic_load_n(self->leave, __ATOMIC_RELAXED) : 0;
+}
+
+void
+p2pi_drive_abandon(p2pi_driver *self)
+{
+    if (!(leave_requests(self) & P2PI_SUSPEND))
+        p2pi_machine_for_good(self->machine);
+    p2pi_machine_abandon(self->machine, P2P_OK);
+}
+
 /* The first step is the request to start. */
 static void
 obey_requests(p2pi_driver *self, double now)
 {
+    const int leave = leave_requests(self);
+
     if (!self->running) {
         self->running = 1;
         self->attended = self->started = now;
@@ -167,7 +183,9 @@ obey_requests(p2pi_driver *self, double now)
     }
     if (__atomic_load_n(self->stop, __ATOMIC_RELAXED))
         p2pi_machine_stop(self->machine, now);
-    if (self->leave != NULL && __atomic_load_n(self->leave, __ATOMIC_RELAXED))
+    if (leave == P2PI_LEAVE)
+        p2pi_machine_for_good(self->machine);
+    if (leave != 0)
         p2pi_machine_leave(self->machine, now);
 }
 

@@ -12,6 +12,9 @@ p2p_status p2pi_config_take(p2p_node_config *out, const p2p_node_config *config)
 p2p_status p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm);
 
 /** A machine with its link. The thread that steps it sets all members but the requests. */
+/** Requests to leave. */
+enum { P2PI_LEAVE = 1, P2PI_SUSPEND = 2 };
+
 typedef struct {
     p2pi_machine *machine;
     p2pi_link *link;
@@ -46,5 +49,7 @@ p2p_event_kind p2pi_drive_step(p2pi_driver *self, int max_wait, int *due);
 
 /** Drive the machine to its end. Requests to stop take effect within about 50 ms. */
 void p2pi_drive(p2pi_driver *self);
+/** Leave at once, without callback and checkpoint. The node may return only if it was asked to suspend. */
+void p2pi_drive_abandon(p2pi_driver *self);
 
 #endif

@@ -43,6 +43,7 @@ libcore_la_SOURCES += \
 	%D%/membership/members.c %D%/membership/members.h \
 	%D%/membership/missing.c %D%/membership/missing.h \
 	%D%/membership/quarantine.c %D%/membership/quarantine.h \
+	%D%/membership/readmission.c %D%/membership/readmission.h \
 	%D%/membership/round_skip.c %D%/membership/round_skip.h \
 	%D%/protocol/arrivals.c \
 	%D%/protocol/assembly.c \

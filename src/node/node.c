@@ -84,9 +84,9 @@ open_link(p2p_node *self, const p2p_node_config *config)
 }
 
 static p2p_status
-make_machine(p2p_node *self, p2p_node_config config)
+make_machine(p2p_node *self, p2p_node_config config, int has_sockets)
 {
-    p2pi_machine_setup setup = { .session = new_session(), .separate = 1 };
+    p2pi_machine_setup setup = { .session = new_session(), .separate = 1, .overtakes = has_sockets };
     p2p_status st;
 
     if (config.own != NULL && config.problem != NULL)
@@ -116,7 +116,8 @@ set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network)
                         .event_fd = -1,
                         .snapshot.lock = PTHREAD_MUTEX_INITIALIZER,
                         .driver = { .stop = &self->stop, .leave = &self->leave } };
-    if ((st = p2pi_turns_new(&self->turns)) != P2P_OK || (st = make_machine(self, *config)) != P2P_OK ||
+    if ((st = p2pi_turns_new(&self->turns)) != P2P_OK ||
+        (st = make_machine(self, *config, network == NULL)) != P2P_OK ||
         (st = p2pi_machine_health_record(self->driver.machine)) != P2P_OK)
         return st;
     if (network != NULL)
@@ -203,7 +204,7 @@ p2p_node_destroy(p2p_node **node)
         return;
     p2pi_turns_destroy(&self->turns);
     if (self->driver.link != NULL || self->listed != NULL)
-        p2pi_machine_abandon(self->driver.machine, P2P_OK);
+        p2pi_drive_abandon(&self->driver);
     if (self->listed != NULL) {
         p2pi_sim_detach(self->driver.simulated.network, self->driver.simulated.rank);
         *self->listed = NULL;

@@ -322,7 +322,7 @@ p2p_node_disconnect(p2p_node *self, double seconds)
     if (st != P2P_OK || (st = check_seconds(seconds, 86400, __func__)) != P2P_OK)
         return st;
     P2PI_TURN(self->turns);
-    p2pi_machine_abandon(self->driver.machine, P2P_OK);
+    p2pi_drive_abandon(&self->driver);
     if (!self->ended)
         self->pending = 1u << P2P_EVENT_END;
     self->ended = 1;

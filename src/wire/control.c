@@ -146,6 +146,9 @@ p2pi_welcome_read(const uint8_t *bytes, size_t len, p2pi_welcome *out)
 
 /* ---- payloads that end with a reason */
 
+enum { RUNNING = 1, LATER = 2 }; /* flags of a refusal */
+enum { FINAL = 0x80 };           /* flag in the end of a bye */
+
 static size_t
 write_reason(p2pi_writer *w, const uint8_t *start, const char *reason)
 {
@@ -174,7 +177,7 @@ p2pi_refusal_write(uint8_t *out, const p2pi_refusal *refusal)
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
     p2pi_write_uint(&w, refusal->session, 4);
-    p2pi_write_uint(&w, refusal->running != 0, 1);
+    p2pi_write_uint(&w, (refusal->running ? RUNNING : 0) | (refusal->later ? LATER : 0), 1);
     return write_reason(&w, out, refusal->reason);
 }
 
@@ -182,9 +185,12 @@ p2p_status
 p2pi_refusal_read(const uint8_t *bytes, size_t len, p2pi_refusal *out)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
+    uint64_t flags;
 
     out->session = (uint32_t)p2pi_read_uint(&r, 4);
-    out->running = p2pi_read_uint(&r, 1) != 0;
+    flags = p2pi_read_uint(&r, 1);
+    out->running = (flags & RUNNING) != 0;
+    out->later = (flags & LATER) != 0;
     return read_reason(&r, "refusal", out->reason);
 }
 
@@ -213,7 +219,7 @@ p2pi_bye_write(uint8_t *out, const p2pi_bye *bye)
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
-    p2pi_write_uint(&w, (uint64_t)bye->end, 1);
+    p2pi_write_uint(&w, (uint64_t)bye->end | (bye->final ? FINAL : 0), 1);
     p2pi_write_uint(&w, (uint64_t)-bye->status, 1);
     return write_reason(&w, out, bye->reason);
 }
@@ -222,8 +228,10 @@ p2p_status
 p2pi_bye_read(const uint8_t *bytes, size_t len, p2pi_bye *out)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
+    const int end = (int)p2pi_read_uint(&r, 1);
 
-    out->end = (int)p2pi_read_uint(&r, 1);
+    out->end = end & ~FINAL;
+    out->final = (end & FINAL) != 0;
     out->status = -(int)p2pi_read_uint(&r, 1);
     if (out->end > P2P_END_LEFT || out->status < P2P_EUSER)
         return p2p_fail(P2P_EPROTO, "bye with end %d and status %d: expected 0 to %d, and %d to 0", out->end,

@@ -55,6 +55,7 @@ typedef struct {
     uint32_t session; /* of the refused hello */
     int running;      /* the sender is in its rounds */
     char reason[P2PI_REASON_MAX + 1];
+    int later; /* the sender may accept a later hello */
 } p2pi_refusal;
 
 size_t p2pi_refusal_write(uint8_t *out, const p2pi_refusal *refusal);
@@ -74,6 +75,7 @@ p2p_status p2pi_notice_read(const uint8_t *bytes, size_t len, p2pi_notice *out);
 typedef struct {
     int end, status; /* a p2p_end and a p2p_status */
     char reason[P2PI_REASON_MAX + 1];
+    int final; /* the next session of the sender belongs to another run */
 } p2pi_bye;
 
 size_t p2pi_bye_write(uint8_t *out, const p2pi_bye *bye);

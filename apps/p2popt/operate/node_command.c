@@ -112,7 +112,7 @@ on_signal(int number)
         raise(number);
     }
     signalled = 1;
-    p2p_node_leave(running);
+    p2p_node_suspend(running);
 }
 
 /* A log file takes SIGHUP for itself. */

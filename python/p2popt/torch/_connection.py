@@ -1,15 +1,12 @@
 """The consecutive runs of one optimizer."""
 
-import contextlib
 import logging
 import threading
-import time
 import weakref
 from typing import Any, Callable
 
 import torch
 
-from ..errors import Refused
 from ..swarm import Swarm
 from ._replica import Replica
 from ._selection import mask_of, parameters_of
@@ -74,14 +71,9 @@ class Connection:
         replica.exchange()
 
     def _open_again(self) -> Replica:
-        """A neighbour refuses the new run until it has ended its old one."""
-        patience = float(self._swarm["round-timeout"])
-        deadline, notice = time.monotonic() + patience, threading.Timer(patience, _logger.warning, [_INCOMPLETE])
+        notice = threading.Timer(float(self._swarm["round-timeout"]), _logger.warning, [_INCOMPLETE])
         notice.start()
         try:
-            while self.replica is None and time.monotonic() < deadline:
-                with contextlib.suppress(Refused):
-                    self.open()
             return self.open()
         finally:
             notice.cancel()

@@ -50,12 +50,13 @@ enum { P2PI_ENDS = 1, P2PI_LEAVES };
 /** The edge to a neighbour. */
 typedef struct {
     p2pi_standing standing;
-    uint32_t restore;      /* round in which the edge will be restored; P2PI_NEVER: none */
-    uint32_t restored;     /* number of times that it was restored */
-    uint16_t attempt;      /* number of the attempt to restore it, counted by the end with the lower rank */
-    unsigned char leaving; /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
-    unsigned char was_up;  /* since both ends have started */
-    char why[P2PI_WHY];    /* reason why the edge is down */
+    uint32_t restore;       /* round in which the edge will be restored; P2PI_NEVER: none */
+    uint32_t restored;      /* number of times that it was restored */
+    uint16_t attempt;       /* number of the attempt to restore it, counted by the end with the lower rank */
+    unsigned char leaving;  /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
+    unsigned char was_up;   /* since both ends have started */
+    unsigned char finished; /* its bye was final: it does not return to this run */
+    char why[P2PI_WHY];     /* reason why the edge is down */
 } p2pi_edge_state;
 
 /** The handshake with a neighbour. */

@@ -69,7 +69,7 @@ p2pi_handshake_greet(p2pi_handshake *self, size_t i)
 {
     p2pi_session *h = &self->of[i];
 
-    if (h->welcomed || h->refused || self->node->now - h->hello_at < retry)
+    if (h->welcomed || h->refused || self->node->edges[i].finished || self->node->now - h->hello_at < retry)
         return;
     if (p2pi_outbox_control(self->outbox, i, P2PI_HELLO, 0, self->hello, self->hello_len))
         h->hello_at = self->node->now;

@@ -118,7 +118,7 @@ p2pi_members_greeted(p2pi_members *self, size_t i, int restarted)
     self->edges[i].attempt = 0;
     if (!restarted)
         return;
-    self->edges[i].leaving = self->edges[i].was_up = 0;
+    self->edges[i].leaving = self->edges[i].finished = self->edges[i].was_up = 0;
     if (self->edges[i].standing == P2PI_DEPARTED)
         self->edges[i].standing = P2PI_ABSENT;
 }
@@ -282,6 +282,7 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
     size_t count = 0;
 
     self->edges[i].leaving = bye->end == P2P_END_LEFT ? P2PI_LEAVES : P2PI_ENDS;
+    self->edges[i].finished = bye->final != 0;
     self->of[i].bye = (end_report){ bye->end, bye->status, bye->status == P2P_OK ? round : 0 };
     self->paused_at = NAN;
     if (bye->reason[0] && p2pi_doubted(self->node) > 0)
@@ -320,7 +321,8 @@ may_return(const p2pi_members *self, size_t i)
 {
     const p2pi_standing standing = self->edges[i].standing;
 
-    return standing == P2PI_ABSENT || (standing == P2PI_DEPARTED && p2pi_has_left(self->node, i));
+    return standing == P2PI_ABSENT ||
+           (standing == P2PI_DEPARTED && p2pi_has_left(self->node, i) && !self->edges[i].finished);
 }
 
 p2p_status

@@ -45,6 +45,7 @@
 #include "node/membership/members.h"
 #include "node/membership/missing.h"
 #include "node/membership/quarantine.h"
+#include "node/membership/readmission.h"
 #include "node/membership/round_skip.h"
 #include "node/protocol/machine.h"
 #include "node/protocol/mode.h"
@@ -72,6 +73,7 @@ struct p2pi_machine {
     p2pi_outbox *outbox;
     p2pi_inbox *inbox;
     p2pi_handshake *handshake;
+    p2pi_readmission *readmission;
     p2pi_failure_detector *failure_detector;
     p2pi_quarantine *quarantine;
     p2pi_stalls *stalls; /* NULL: the aggregator is the mean */
@@ -137,6 +139,7 @@ struct p2pi_machine {
     struct {                 /* ending.c */
         double requested_at; /* time of the request to stop; NaN: none */
         int leaves;
+        int for_good; /* the node does not return after it has left */
         int serves; /* the node is the centre of a star, and stays only for its neighbours */
         p2p_end reason;
         p2p_status status;

@@ -27,11 +27,20 @@ p2pi_machine_look(const p2pi_machine *self)
     };
 }
 
+/* A node that has failed, or that has ended before its rounds, may return. */
+static int
+is_final(const p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING || self->end.status != P2P_OK)
+        return 0;
+    return self->end.reason != P2P_END_LEFT || self->end.for_good || p2pi_ending_has_served(self);
+}
+
 static void
 send_bye(p2pi_machine *self)
 {
     const char *message = p2pi_machine_look(self).message;
-    p2pi_bye bye = { .end = (int)self->end.reason, .status = self->end.status };
+    p2pi_bye bye = { .end = (int)self->end.reason, .status = self->end.status, .final = is_final(self) };
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len;
 
@@ -264,6 +273,12 @@ p2pi_machine_leave(p2pi_machine *self, double now)
     self->node.now = now;
     self->end.leaves = 1;
     p2pi_ending_review(self);
+}
+
+void
+p2pi_machine_for_good(p2pi_machine *self)
+{
+    self->end.for_good = 1;
 }
 
 p2p_status

@@ -28,6 +28,7 @@ typedef struct {
     p2p_vec start;             /* x_0 in this case; until the rounds begin, only the machine may change it */
     int common_kept;           /* as in p2p_own_loop */
     int separate;              /* a step returns after each round, before the next round begins */
+    int overtakes;             /* the link may deliver a hello before the last messages of the previous session */
     p2pi_processor *processor; /* of the simulator; it does not count the time of reports */
 } p2pi_machine_setup;
 
@@ -77,6 +78,8 @@ void p2pi_machine_gradient(p2pi_machine *self, size_t layer);
 void p2pi_machine_stop(p2pi_machine *self, double now);
 /** End this node after its current round, or at once before the first round. The other nodes continue. */
 void p2pi_machine_leave(p2pi_machine *self, double now);
+/** Tell the neighbours, when this node leaves, that it does not return. */
+void p2pi_machine_for_good(p2pi_machine *self);
 /** As p2p_node_serve. */
 p2p_status p2pi_machine_serve(p2pi_machine *self);
 /** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last message. */

@@ -43,9 +43,12 @@ accept_hello(p2pi_machine *self, const p2pi_node_message *message)
 static p2pi_change
 take_hello(p2pi_machine *self, p2pi_node_message *message)
 {
-    const p2p_status st = p2pi_handshake_check(self->handshake, message);
+    const uint64_t received = p2pi_quarantine_intake(self->quarantine, message->from).bytes;
+    p2p_status st;
 
-    if (st == P2P_OK)
+    if (p2pi_readmission_defers(self->readmission, message, received))
+        return P2PI_NO_CHANGE;
+    if ((st = p2pi_handshake_check(self->handshake, message)) == P2P_OK)
         accept_hello(self, message);
     else if (st == P2P_EREFUSED) {
         if (message->from != P2PI_NOBODY)
@@ -78,7 +81,11 @@ take_refusal(p2pi_machine *self, p2pi_node_message *message)
 
     if (p2pi_refusal_read(message->payload, message->header.payload, &refusal) != P2P_OK)
         return P2PI_INVALID;
-    if (refusal.session == self->node.session && !self->node.sessions[message->from].welcomed)
+    if (refusal.session != self->node.session || self->node.sessions[message->from].welcomed)
+        return P2PI_NO_CHANGE;
+    if (refusal.later)
+        p2pi_members_explain(self->members, message->from, refusal.reason);
+    else
         p2pi_starting_refused(self, message->from, refusal.running, refusal.reason);
     return P2PI_NO_CHANGE;
 }

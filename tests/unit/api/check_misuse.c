@@ -25,6 +25,7 @@ START_TEST(nodes_refuse_null)
               p2p_node_end(NULL) == P2P_END_FAILED);
     p2p_node_stop(NULL);
     p2p_node_leave(NULL);
+    p2p_node_suspend(NULL);
     p2p_node_destroy(NULL);
     ck_ok(open_callback(p));
     ck_null(p2p_node_step(p->node, NULL));

@@ -8,6 +8,7 @@ check_api_SOURCES = \
 	%D%/check_own_loop.c \
 	%D%/check_preconditions.c \
 	%D%/check_saving.c \
+	%D%/check_second_run.c \
 	%D%/check_simulator.c \
 	%D%/check_updates.c \
 	%D%/programs.c \

@@ -190,17 +190,17 @@ START_TEST(refusals_and_byes_read_back)
     p2pi_refusal refusal;
     p2pi_bye bye;
     uint8_t bytes[P2PI_CONTROL_MAX];
-    size_t len = p2pi_refusal_write(bytes, &(p2pi_refusal){ 5, 1, "no" });
+    size_t len = p2pi_refusal_write(bytes, &(p2pi_refusal){ 5, 1, "no", 1 });
 
     ck_ok(p2pi_refusal_read(bytes, len, &refusal));
-    ck_assert(refusal.session == 5 && refusal.running == 1 && strcmp(refusal.reason, "no") == 0);
+    ck_assert(refusal.session == 5 && refusal.running && refusal.later && strcmp(refusal.reason, "no") == 0);
     ck_fails(p2pi_refusal_read(bytes, 4, &refusal), P2P_EPROTO, "too short");
-    len = p2pi_bye_write(bytes, &(p2pi_bye){ 3, P2P_EDIVERGED, "bye" });
+    len = p2pi_bye_write(bytes, &(p2pi_bye){ 3, P2P_EDIVERGED, "bye", 1 });
     ck_ok(p2pi_bye_read(bytes, len, &bye));
-    ck_assert(bye.end == 3 && bye.status == P2P_EDIVERGED && strcmp(bye.reason, "bye") == 0);
+    ck_assert(bye.end == 3 && bye.final && bye.status == P2P_EDIVERGED && strcmp(bye.reason, "bye") == 0);
     ck_fails(p2pi_bye_read(bytes, 1, &bye), P2P_EPROTO, "too short");
-    bytes[0] = 200;
-    ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "end 200");
+    bytes[0] = 100;
+    ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "end 100");
 }
 END_TEST
 

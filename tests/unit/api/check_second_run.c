@@ -1,0 +1,103 @@
+/* A program opens a second node while its neighbours are still in the first run. */
+#include "programs.h"
+
+#include <poll.h>
+
+Suite *second_run_suite(void);
+
+enum { ROUNDS = 20 };
+enum { DESTROY, DISCONNECT, LEAVE, WAYS };
+
+static void
+reopen(program *self)
+{
+    p2p_node_destroy(&self->node);
+    self->event = (p2p_event){ .size = sizeof self->event };
+    self->gradients = 0;
+    ck_ok(open_own(self));
+}
+
+static void
+step(program *self)
+{
+    ck_ok(p2p_node_step(self->node, &self->event));
+    if (self->event.kind == P2P_EVENT_GRADIENT) {
+        compute(self);
+        ck_ok(p2p_node_layer(self->node, P2P_ALL_LAYERS));
+    }
+    poll(NULL, 0, self->event.kind == P2P_EVENT_WAIT);
+}
+
+/* The other nodes do not read meanwhile, so the hellos wait beside the last messages of the first node. */
+static void
+send_hellos(program *self)
+{
+    p2p_neighbour neighbours[] = { { .size = sizeof *neighbours }, { .size = sizeof *neighbours } };
+    p2p_health health = { .size = sizeof health };
+
+    while (neighbours[0].bytes_out == 0 || neighbours[1].bytes_out == 0) {
+        step(self);
+        ck_ok(p2p_node_health(self->node, &health, neighbours, NODES - 1));
+    }
+}
+
+static void
+begin_first_run(const char *rounds)
+{
+    DESCRIBE("method", "sgd", "topology", "complete", "rounds", rounds, "search", "no");
+    open_all(open_own);
+    run_until(5);
+    while (programs->event.kind != P2P_EVENT_WAIT)
+        step(programs);
+}
+
+START_TEST(a_node_that_has_left_begins_a_new_run)
+{
+    begin_first_run("20");
+    if (_i == DISCONNECT)
+        ck_ok(p2p_node_disconnect(programs->node, 60));
+    if (_i == LEAVE)
+        p2p_node_leave(programs->node);
+    while (_i == LEAVE && programs->event.kind != P2P_EVENT_END)
+        step(programs);
+    reopen(programs);
+    send_hellos(programs);
+    while (programs[1].event.kind != P2P_EVENT_END || programs[2].event.kind != P2P_EVENT_END)
+        for (program *p = programs; p < programs + NODES; p++)
+            step(p);
+    reopen(&programs[1]);
+    reopen(&programs[2]);
+    ck_assert_uint_eq(programs->gradients, 0);
+    run_until(UINT32_MAX);
+    for (program *p = programs; p < programs + NODES; p++) {
+        ck_assert_int_eq(p->event.end, P2P_END_ROUNDS);
+        ck_assert_uint_eq(p->gradients, ROUNDS);
+    }
+}
+END_TEST
+
+START_TEST(a_suspended_node_rejoins_its_run)
+{
+    begin_first_run("4000000000");
+    p2p_node_suspend(programs->node);
+    reopen(programs);
+    send_hellos(programs);
+    while (programs->gradients == 0)
+        for (program *p = programs; p < programs + NODES; p++)
+            step(p);
+    ck_assert_uint_ge(programs->event.round, 5);
+}
+END_TEST
+
+Suite *
+second_run_suite(void)
+{
+    Suite *suite = suite_create("second run");
+    TCase *tc = tcase_create("second run");
+
+    tcase_add_checked_fixture(tc, NULL, close_programs);
+    tcase_add_loop_test(tc, a_node_that_has_left_begins_a_new_run, 0, WAYS);
+    tcase_add_test(tc, a_suspended_node_rejoins_its_run);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
