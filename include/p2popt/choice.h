@@ -27,6 +27,7 @@ typedef struct {
  * a small model is assumed, and the reason says so.
  *
  * @return P2P_OK; P2P_EINVAL: an argument is NULL, nodes is 0, or the swarm is fixed; errors of p2p_topology_new.
+ *         P2P_ENOTSUP: no method suits the robust aggregator, the problem and the given compressor.
  */
 P2P_API p2p_status p2p_swarm_choose(p2p_swarm *swarm, p2p_choice *choice);
 

@@ -59,6 +59,7 @@ static const candidate table[] = {
     { P2PI_IF_ROBUST, P2PI_IF_GAME, COMPLETE, "robust-gossip", "" },
     { P2PI_IF_ROBUST, P2PI_IF_GAME, COMPLETE, "robust-choco", BITS },
     { P2PI_IF_ROBUST, P2PI_IF_GAME, COMPLETE, "dgd", "" },
+    { P2PI_IF_ROBUST | P2PI_IF_GAME, 0, COMPLETE, "d-eg", "" },
 };
 
 typedef struct {

@@ -10,19 +10,23 @@ enum {
     "a convex model with at most 200 parameters needs few Newton rounds. "                                           \
     "Hessians can reveal all rows of a small site, and other methods reveal rows too"
 #define ROBUST_ROOT "only the root of a star has enough vectors for a robust aggregator"
+#define ROBUST_NONE                                                                                                  \
+    "with this problem and compressor, every method would accumulate the bias of the robust aggregator: expected "   \
+    "compressor identity, or aggregator mean"
 #define COMPLETE .topology = "complete"
 #define STAR .topology = "star"
 #define RING .topology = "ring"
 
 /* Settings that allow only few methods come first. The other rules are in the order of measured time. */
 static const p2pi_method_rule rules[] = {
-    { P2PI_IF_PROFILE, 0, "cold", "a profile describes one vector per round", RING },
+    { P2PI_IF_PROFILE, P2PI_IF_ROBUST, "cold", "a profile describes one vector per round", RING },
     { P2PI_IF_PUSH, 0, "sgp", .reason = "only push-sum accepts the weights of this directed graph" },
     { P2PI_IF_CHANNEL | P2PI_IF_ROOT, P2PI_IF_GAME | P2PI_IF_AVERAGE | P2PI_IF_PROX, "allreduce",
       "the channel adds the gradients of all nodes", STAR },
     { P2PI_IF_CHANNEL | P2PI_IF_GAME, 0, "d-eg", "this method for games does not accumulate the noise of the channel",
       COMPLETE },
     { P2PI_IF_CHANNEL, 0, "dgd", "plain gossip does not accumulate the noise of the channel", COMPLETE },
+    { P2PI_IF_RANGE | P2PI_IF_ROBUST, 0, .reason = ROBUST_NONE },
     { P2PI_IF_RANGE | P2PI_IF_AVERAGE, 0, "dyna-gossip", "the compressor needs a range from the method", COMPLETE },
     { P2PI_IF_RANGE | P2PI_IF_GAME, 0, "dyna-cold-vi", "the compressor needs a range from the method", COMPLETE },
     { P2PI_IF_RANGE, 0, "dyna-cold", "the compressor needs a range from the method", COMPLETE },
@@ -41,6 +45,9 @@ static const p2pi_method_rule rules[] = {
       "it applies the robust aggregator to compressed messages", COMPLETE },
     { P2PI_IF_ROBUST, P2PI_IF_GAME | P2PI_IF_PROX, "robust-gossip",
       "it does not accumulate the errors that pass the robust aggregator", COMPLETE },
+    { P2PI_IF_ROBUST, P2PI_IF_LOSSY, "d-eg",
+      "this method for games does not accumulate the errors that pass the robust aggregator", COMPLETE },
+    { P2PI_IF_ROBUST, 0, .reason = ROBUST_NONE },
 
     { P2PI_IF_AVERAGE | P2PI_IF_COMPLETE, P2PI_IF_LOSSY, "dgd:step=1",
       "one round on a complete graph gives the average", COMPLETE },
@@ -68,8 +75,8 @@ static const p2pi_method_rule rules[] = {
     { P2PI_IF_CHANGING | P2PI_IF_PROX, 0, "dgd",
       .reason = "no exact method has a proximal step if the edges change" },
     { P2PI_IF_CHANGING | P2PI_IF_LOSSY, 0, "cgt",
-      .reason = "compressed gradient tracking is exact if the edges change" },
-    { P2PI_IF_CHANGING, 0, "gt", .reason = "gradient tracking is exact if the edges change" },
+      .reason = "compressed gradient tracking accepts edges that change" },
+    { P2PI_IF_CHANGING, 0, "gt", .reason = "gradient tracking accepts edges that change" },
     { P2PI_IF_PROGRAM, 0, "cold", "the swarm has no data, so programs may bring functions that have only gradients",
       RING },
 
@@ -89,7 +96,7 @@ static const p2pi_method_rule rules[] = {
 
     { P2PI_IF_PROX, 0, "cold", "the problem needs a proximal step", COMPLETE },
     { P2PI_IF_BATCH, 0, "cold", "faster methods amplify the noise of minibatches", COMPLETE },
-    { 0, 0, "cold", "it is exact with compressed vectors on any fixed graph, and no faster method fits", COMPLETE },
+    { 0, 0, "cold", "it accepts compressed vectors on any fixed graph, and no faster method fits", COMPLETE },
 };
 
 const p2pi_method_rule *

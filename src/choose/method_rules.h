@@ -6,7 +6,7 @@
 
 typedef struct {
     unsigned all, none; /* the rule applies if the situation has all of these flags, and none of those */
-    const char *method;
+    const char *method; /* NULL: no method fits */
     const char *reason;
     const char *topology, *compressor, *batch, *rounds; /* for keys that the user has not given; NULL: the default */
 } p2pi_method_rule;

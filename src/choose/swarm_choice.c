@@ -31,6 +31,8 @@ follow(p2pi_situation *self, const p2pi_method_rule *rule, p2p_swarm *swarm)
                                     { "rounds", p2pi_situation_is_given(self, "tolerance") ? NULL : rule->rounds } };
     p2p_status st = P2P_OK;
 
+    if (rule->method == NULL)
+        return p2p_fail(P2P_ENOTSUP, "method auto: %s", rule->reason);
     for (size_t i = 0; i < sizeof keys / sizeof *keys && st == P2P_OK; i++)
         if (keys[i][1] != NULL && !p2pi_situation_is_given(self, keys[i][0])) {
             st = p2p_swarm_set(swarm, keys[i][0], keys[i][1]);

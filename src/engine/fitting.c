@@ -1,6 +1,7 @@
 #include "engine/fitting.h"
 
 #include "base/option_value.h"
+#include "base/text.h"
 
 #include <string.h>
 
@@ -136,13 +137,19 @@ count_screened(const p2pi_part *part)
     return count;
 }
 
+/* The duals and trackers of exact gossip methods sum up the difference between the aggregator and the mean. */
+static int
+accumulates_bias(const p2pi_part *part)
+{
+    return part->comm.screening.gossip &&
+           (part->method->traits & (P2P_METHOD_EXACT | P2P_METHOD_CONSENSUS)) == P2P_METHOD_EXACT;
+}
+
 static p2p_status
-used_aggregator(p2pi_part *part)
+used_aggregator(const p2pi_part *part)
 {
     const p2pi_screening *s = &part->comm.screening;
     const char *method = part->setting.method;
-    const int accumulates =
-        s->gossip && (part->method->traits & (P2P_METHOD_EXACT | P2P_METHOD_CONSENSUS)) == P2P_METHOD_EXACT;
 
     if (s->robust && !(part->uses & P2PI_USES_RULE))
         return p2p_fail(P2P_ENOTSUP,
@@ -155,16 +162,11 @@ used_aggregator(p2pi_part *part)
                         "aggregator \"%s\" starts from its previous result: method \"%s\" combines more than one "
                         "kind of vector; use geomed, or method robust-gossip or robust-choco",
                         s->spec, method);
-    if (accumulates && part->setting.batch > 0)
+    if (accumulates_bias(part) && part->setting.batch > 0)
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\" accumulates the bias of aggregator \"%s\" on minibatches, and diverges; use "
                         "robust-gossip or robust-choco, or batch 0",
                         method, s->spec);
-    if (accumulates)
-        p2p_warn(&part->context,
-                 "method \"%s\" accumulates the part of an attack that passes aggregator \"%s\"; use robust-gossip "
-                 "or robust-choco",
-                 method, s->spec);
     return P2P_OK;
 }
 
@@ -183,13 +185,37 @@ used_channel(const p2pi_part *part)
                     part->setting.method);
 }
 
+/* This warning follows an earlier one, which would hide it from p2p_warn. */
+static void
+warn_if_inexact(p2pi_part *part)
+{
+    const p2pi_screening *s = &part->comm.screening;
+    p2p_text cause = { "" };
+
+    if (accumulates_bias(part))
+        p2pi_text_append(cause.s, sizeof cause.s,
+                         "aggregator \"%s\", and accumulates the part of an attack that passes it; use robust-gossip "
+                         "or robust-choco",
+                         s->spec);
+    else if (s->robust)
+        p2pi_text_append(cause.s, sizeof cause.s, "aggregator \"%s\", even without an attack", s->spec);
+    else if (part->comm.channel != NULL)
+        p2pi_text_append(cause.s, sizeof cause.s, "the noise of a channel");
+    else if (part->comm.storage == P2PI_STORE_F16 || part->comm.storage == P2PI_STORE_BF16)
+        p2pi_text_append(cause.s, sizeof cause.s, "state %s", p2pi_storage_name(part->comm.storage));
+    if ((part->method->traits & P2P_METHOD_EXACT) && cause.s[0] != '\0')
+        p2pi_text_append(part->warning, sizeof part->warning, "%smethod \"%s\" is not exact with %s",
+                         part->warning[0] != '\0' ? "; " : "", part->setting.method, cause.s);
+}
+
 p2p_status
 p2pi_fits_started(p2pi_part *part, unsigned compressor_traits)
 {
     p2p_status st;
 
     if ((st = used_compressor(part, compressor_traits)) != P2P_OK || (st = used_aggregator(part)) != P2P_OK ||
-        (st = used_topology(part)) != P2P_OK)
+        (st = used_topology(part)) != P2P_OK || (st = used_channel(part)) != P2P_OK)
         return st;
-    return used_channel(part);
+    warn_if_inexact(part);
+    return P2P_OK;
 }

@@ -22,7 +22,7 @@ enum {
     P2PI_USES_PAIRWISE = 64
 };
 
-enum { P2PI_AGREED_MAX = 8, P2PI_WARNING_MAX = 256 };
+enum { P2PI_AGREED_MAX = 8, P2PI_WARNING_MAX = 384 };
 enum { P2PI_PARTS_MAX = 256 }; /* the number of a part has 8 bits in the stream of random numbers */
 
 typedef struct {

@@ -79,9 +79,8 @@ START_TEST(rules_are_for_methods_that_mix)
     ck_ok(trial_start(&t, "choco", "identity"));
     ck_assert_ptr_null(p2pi_engine_warning(t.swarm.engines[0]));
     ck_ok(trial_start(&t, "cold", "identity"));
-    ck_assert_ptr_nonnull(
-        strstr(p2pi_engine_warning(t.swarm.engines[0]),
-               "method \"cold\" accumulates the part of an attack that passes aggregator \"median\""));
+    ck_assert_ptr_nonnull(strstr(p2pi_engine_warning(t.swarm.engines[0]),
+                                 "method \"cold\" is not exact with aggregator \"median\", and accumulates"));
     t.aggregator = "centered-clip";
     ck_ok(trial_start(&t, "choco", "identity"));
     ck_fails(trial_start(&t, "gt:step=0.01", "identity"), P2P_ENOTSUP,
