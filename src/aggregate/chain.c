@@ -2,6 +2,7 @@
 
 #include "aggregate/aggregator_family.h"
 #include "base/fail.h"
+#include "base/idle_options.h"
 #include "base/option_value.h"
 #include "base/spec.h"
 #include "base/text.h"
@@ -21,7 +22,8 @@ parse_member(p2pi_chain_member *member, p2pi_arena *arena, p2pi_span spec)
     member->vt = p2pi_aggregator_table(i);
     if ((member->param = p2pi_arena_take(arena, member->vt->entry.param_size)) == NULL)
         return P2P_ENOMEM;
-    return p2pi_spec_parse("aggregator", &member->vt->entry, options, member->param);
+    st = p2pi_spec_parse("aggregator", &member->vt->entry, options, member->param);
+    return st == P2P_OK ? p2pi_idle_options_check("aggregator", &member->vt->entry, member->param) : st;
 }
 
 /* A member's option f, or `otherwise` if it has no such option. */

@@ -8,6 +8,7 @@ libcore_la_SOURCES += \
 	%D%/file.c %D%/file.h \
 	%D%/grow.h \
 	%D%/host.h \
+	%D%/idle_options.c %D%/idle_options.h \
 	%D%/locate.c \
 	%D%/long_memory.h \
 	%D%/npy.c %D%/npy.h %D%/npy_entry.c \

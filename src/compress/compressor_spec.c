@@ -13,6 +13,7 @@
 #include "compress/pipeline/pipeline.h"
 
 #include "base/fail.h"
+#include "base/idle_options.h"
 #include "base/option_value.h"
 #include "base/text.h"
 
@@ -54,7 +55,8 @@ choose(p2pi_choice *out, p2pi_span name, p2pi_span options, p2pi_arena *arena)
     out->member = p2pi_compressor_member(i);
     if ((out->param = p2pi_arena_take(arena, out->member->entry.param_size + 1)) == NULL)
         return P2P_ENOMEM;
-    if ((st = p2pi_spec_parse("compressor", &out->member->entry, options, out->param)) == P2P_OK)
+    if ((st = p2pi_spec_parse("compressor", &out->member->entry, options, out->param)) == P2P_OK &&
+        (st = p2pi_idle_options_check("compressor", &out->member->entry, out->param)) == P2P_OK)
         settle_words(out);
     return st;
 }

@@ -13,7 +13,6 @@ libcore_la_SOURCES += \
 	%D%/engine_state.h \
 	%D%/fitting.c %D%/fitting.h \
 	%D%/gradients.c %D%/gradients.h \
-	%D%/idle_options.c \
 	%D%/method_options.c %D%/method_options.h \
 	%D%/method_state.c \
 	%D%/movement.c %D%/movement.h \

@@ -4,6 +4,7 @@
 #include "attack/byzantine.h"
 #include "base/fail.h"
 #include "base/host.h"
+#include "base/idle_options.h"
 #include "base/sized.h"
 #include "base/spec.h"
 #include "node/drive.h"
@@ -211,7 +212,8 @@ parse_transport(const char *spec, const char **name, p2p_sim_links *links)
     *name = entry->name;
     if (strcmp(*name, "sim") != 0 && strcmp(*name, "inproc") != 0)
         return p2p_fail(P2P_ENOTSUP, "transport \"%s\": is between processes; within one, use sim or inproc", *name);
-    return p2pi_spec_parse("transport", entry, options, entry->param_size > 0 ? links : (void *)&index);
+    st = p2pi_spec_parse("transport", entry, options, entry->param_size > 0 ? links : (void *)&index);
+    return st == P2P_OK ? p2pi_idle_options_check("transport", entry, links) : st;
 }
 
 static p2p_status

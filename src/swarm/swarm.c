@@ -8,6 +8,7 @@
 #include "base/fail.h"
 #include "base/grow.h"
 #include "base/host.h"
+#include "base/idle_options.h"
 #include "base/option_value.h"
 #include "base/spec.h"
 #include "base/text.h"
@@ -409,7 +410,12 @@ p2pi_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank)
 p2p_status
 p2pi_swarm_layout(p2p_swarm *self)
 {
-    return self->layout != NULL ? P2P_OK : p2pi_layout_new(&self->layout, self);
+    p2p_status st;
+
+    if (self->layout != NULL)
+        return P2P_OK;
+    st = p2pi_idle_options_check("description", &description_entry, &self->values);
+    return st == P2P_OK ? p2pi_layout_new(&self->layout, self) : st;
 }
 
 p2p_status

@@ -174,6 +174,8 @@ settle(planning *p)
 
     if (p->net.nodes == 0)
         p->net.nodes = run->nodes > 0 ? (size_t)run->nodes : 8;
+    if (p->net.degree > 0 && p->pattern != STEP_GOSSIP)
+        return p2p_fail(P2P_EINVAL, "--degree %zu: needs --pattern gossip", p->net.degree);
     if (p->net.degree == 0)
         p->net.degree = run->degree > 0 ? (size_t)run->degree : 2;
     if (p->type < 0)

@@ -5,6 +5,7 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 p2p_status
 local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, const unsigned char *is_byzantine)
@@ -15,6 +16,8 @@ local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, c
     p2p_status st;
 
     *out = NULL;
+    if (*path == '\0' && strcmp(rule, "contiguous") != 0)
+        return p2p_fail(P2P_EINVAL, "--shard %s: needs --data", rule);
     if (*path != '\0' && (st = data_file_read(&whole, path, rule)) != P2P_OK)
         return st;
     st = p2p_objective_new(out, problem, whole, rule, nodes, strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));

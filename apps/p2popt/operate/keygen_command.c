@@ -53,6 +53,8 @@ run(int argc, char **argv)
         return command_usage_error(&keygen_command, "expected one FILE, found %d", argc - optind);
     if (force + rotate + signing > 1)
         return command_usage_error(&keygen_command, "--force, --rotate and --signing exclude each other");
+    if (signing && name != NULL)
+        return command_usage_error(&keygen_command, "--signing: takes no --name");
     path = argv[optind];
     if (*path == '\0')
         return command_usage_error(&keygen_command, "FILE is empty");

@@ -104,6 +104,8 @@ read_request(int argc, char **argv)
     command_no_operands(&solve_command, argc, argv);
     if (r.shard != NULL && r.data == NULL)
         exit(command_usage_error(&solve_command, "--shard %s: needs --data", r.shard));
+    if (r.check && (r.output != NULL || r.limits.iterations > 0 || r.limits.tolerance > 0))
+        exit(command_usage_error(&solve_command, "--check-gradient: takes no --output, --iterations or --tolerance"));
     if (r.problem == NULL)
         exit(command_usage_error(&solve_command, "--problem is missing"));
     return r;

@@ -5,6 +5,7 @@
 #include "data/data_summary.h"
 #include "problem/problems.h"
 
+#include <string.h>
 #include <strings.h>
 
 int
@@ -88,6 +89,9 @@ p2pi_loading_begin(p2pi_machine *self, p2p_problem *problem)
         return p2p_fail(P2P_ENOTSUP, "%s: node %u has no data with labels", self->given.role->name, node->rank);
     if (problem != NULL)
         return use_problem(self, problem);
+    if (!reads && strcmp(node->values->shard.s, "contiguous") != 0)
+        return p2pi_swarm_blame(node->swarm, "shard",
+                                p2p_fail(P2P_EINVAL, "shard %s: needs data", node->values->shard.s));
     if (reads && (st = read_data(self)) != P2P_OK)
         return p2pi_swarm_blame(node->swarm, "data", st);
     return self->given.scan == NULL ? make_problem(self) : P2P_OK;

@@ -1,0 +1,10 @@
+/* Options that have an effect only with certain values of another option, as every with schedule=step. */
+#ifndef P2PI_IDLE_OPTIONS_H
+#define P2PI_IDLE_OPTIONS_H
+
+#include <p2popt/option.h>
+
+/** P2P_EINVAL if an option in param differs from its default, but has no effect. The error names the other option. */
+p2p_status p2pi_idle_options_check(const char *family, const p2p_entry *entry, const void *param);
+
+#endif
