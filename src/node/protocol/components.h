@@ -103,6 +103,7 @@ struct p2pi_machine {
         p2p_problem *problem, *own_problem;
         p2p_data *data;     /* of own_problem */
         p2pi_scan *scan;    /* instead of the problem and its data, until the columns are pooled */
+        int is_unreadable;  /* the second pass over the table has failed */
         p2p_data *held_out; /* rows of the own file for validation; NULL: none */
         p2p_problem *validation, *own_validation;
         size_t threads;

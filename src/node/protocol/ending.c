@@ -36,10 +36,13 @@ is_final(const p2pi_machine *self)
     return self->end.reason != P2P_END_LEFT || self->end.for_good || p2pi_ending_has_served(self);
 }
 
+/* An error of the reader quotes cells, which must not leave the site. */
+static const char unreadable[] = "its table cannot be read with the pooled columns; its own error has the details";
+
 static void
 send_bye(p2pi_machine *self)
 {
-    const char *message = p2pi_machine_look(self).message;
+    const char *message = self->given.is_unreadable ? unreadable : p2pi_machine_look(self).message;
     p2pi_bye bye = { .end = (int)self->end.reason, .status = self->end.status, .final = is_final(self) };
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len;

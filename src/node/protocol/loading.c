@@ -145,9 +145,13 @@ read_pooled(p2pi_machine *self, const p2pi_profile *pooled)
     if ((st = p2pi_column_statistics_accept(self->column_statistics, &self->given.scan->profile)) != P2P_OK)
         return st;
     p2pi_column_statistics_send(self->column_statistics); /* so that all sites read their files at the same time */
-    if ((st = p2pi_partition_check(node->values->shard.s, &rule)) != P2P_OK ||
-        (st = p2pi_site_read(&self->given.data, &self->given.held_out, self->given.scan, pooled, &rule)) != P2P_OK)
+    if ((st = p2pi_partition_check(node->values->shard.s, &rule)) != P2P_OK)
         return st;
+    st = p2pi_site_read(&self->given.data, &self->given.held_out, self->given.scan, pooled, &rule);
+    if (st != P2P_OK) {
+        self->given.is_unreadable = 1;
+        return st;
+    }
     data = self->given.data;
     p2pi_node_log(node, 2, "the sites agree on their columns: %zu features, %zu rows in all", data->schema.features,
                   (size_t)pooled->rows);
