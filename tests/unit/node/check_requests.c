@@ -471,6 +471,7 @@ START_TEST(all_of_it_works_on_sockets)
     while (strstr(out.log, "node 2: option step is 0.125") == NULL || events[2].round < 200)
         step_nodes();
     ck_assert_double_gt(first[2], 0);
+    p2p_node_suspend(nodes[2]);
     p2p_node_destroy(&nodes[2]);
     out.log[0] = '\0';
     first[2] = NAN;
