@@ -62,8 +62,7 @@ static const p2pi_source source = { .start = start_levels,
                                     .compute = inner_step,
                                     .step = outer_step,
                                     .separable = 1,
-                                    .chooses_step = 1,
-                                    .releases_g = 1 };
+                                    .chooses_step = 1 };
 
 static const p2p_option diloco_options[] = { P2PI_LEVELS_OPTIONS(diloco, "nesterov", "0.7"),
                                              P2PI_CLIP,

@@ -93,7 +93,7 @@ run(p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
 static p2p_status
 make_direction(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
 {
-    if (!self->row.source->releases_g || row->up != &p2pi_up_mean || row->down != &p2pi_down_direction ||
+    if (row->up != &p2pi_up_mean || row->down != &p2pi_down_direction ||
         (p2p_problem_flags(m->problem) & P2P_PROBLEM_ZERO))
         return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->out);
     self->opening.flags |= p2pi_is_summed(self, m) ? P2P_SUM_ONLY : 0;
@@ -113,7 +113,7 @@ is_separable(const p2pi_compose *self)
 p2p_status
 p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
 {
-    static const p2pi_source gradient = { .separable = 1, .releases_g = 1 };
+    static const p2pi_source gradient = { .separable = 1 };
     const p2pi_source *source = row->source != NULL ? row->source : &gradient;
     p2p_status st;
 

@@ -28,7 +28,6 @@ typedef struct {
     p2pi_part_fn *step;                                /* updates x from `out`, instead of the optimiser */
     int separable;                                     /* the source works entry by entry */
     int chooses_step;                                  /* start sets the automatic step size, instead of the row */
-    int releases_g;                                    /* only compute uses m->g, so `out` may share its memory */
 } p2pi_source;
 
 /** An uplink sends m->g and sets `out` at the root. A downlink reads `out` at the root and updates x at all nodes. */
@@ -77,7 +76,7 @@ typedef struct {
     double down_share; /* factor of the automatic step size for option down-mode */
     int absent;        /* this node was not sampled in this round */
     p2p_collective *up, *up_dense, *down;
-    p2p_vec out;    /* direction; scratch, which the downlink overwrites */
+    p2p_vec out;    /* direction; scratch, which the downlink overwrites. It may be m->g */
     p2p_vec late;   /* with delay: the gradient of the previous round */
     p2p_vec w;      /* model of the workers, if it is not x */
     p2p_vec stored; /* of the downlink: its compression error, or the exact model */

@@ -55,7 +55,7 @@ delta_start(void *instance, p2p_context *m)
 }
 
 const p2pi_source p2pi_source_delta = {
-    .start = delta_start, .point = local_point, .compute = local_step, .separable = 1, .releases_g = 1
+    .start = delta_start, .point = local_point, .compute = local_step, .separable = 1
 };
 
 /* ---- scaffold: the shifts are c_i and c. Both links carry them as a second vector. */

@@ -33,6 +33,12 @@ const p2pi_source p2pi_source_momentum = { .start = momentum_start, .compute = m
 
 /* ---- global and local momentum */
 
+static p2p_status
+detached_start(p2pi_momentum *self, p2p_context *m)
+{
+    return self->lambda > 0 ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->point) : P2P_OK;
+}
+
 static p2p_view
 detached_point(void *instance, p2p_context *m)
 {
@@ -41,8 +47,8 @@ detached_point(void *instance, p2p_context *m)
 
     if (!(self->lambda > 0) || self->base.opening.memory != P2P_ERROR)
         return x;
-    p2p_vec_combine(self->base.out, 1, x, -self->lambda, p2p_remembered(m, self->base.up));
-    return p2p_view_of(self->base.out);
+    p2p_vec_combine(self->point, 1, x, -self->lambda, p2p_remembered(m, self->base.up));
+    return p2p_view_of(self->point);
 }
 
 static p2p_status
@@ -90,14 +96,23 @@ static p2p_status
 global_start(void *instance, p2p_context *m)
 {
     p2pi_momentum *self = instance;
+    const p2p_status st = p2pi_copy_of_x(m, "before", P2P_COMMON, &self->before);
 
-    return p2pi_copy_of_x(m, "before", P2P_COMMON, &self->before);
+    return st == P2P_OK ? detached_start(self, m) : st;
+}
+
+static p2p_status
+local_start(void *instance, p2p_context *m)
+{
+    const p2p_status st = momentum_start(instance, m);
+
+    return st == P2P_OK ? detached_start(instance, m) : st;
 }
 
 const p2pi_source p2pi_source_global_momentum = { global_start,   NULL,     detached_point,
                                                   global_compute, subtract, .separable = 1 };
-const p2pi_source p2pi_source_local_momentum = { momentum_start, NULL,     detached_point,
-                                                 local_compute,  subtract, .separable = 1 };
+const p2pi_source p2pi_source_local_momentum = { local_start,   NULL,     detached_point,
+                                                 local_compute, subtract, .separable = 1 };
 
 /* ---- def-a: w is the common model, and x = w - e. The mean of all x has no compression error. */
 
@@ -114,7 +129,7 @@ corrected_step(void *instance, p2p_context *m)
 static p2p_status
 corrected_start(void *instance, p2p_context *m)
 {
-    p2p_status st = momentum_start(instance, m);
+    p2p_status st = local_start(instance, m);
 
     return st == P2P_OK ? p2pi_copy_of_x(m, "before", P2P_COMMON, &((p2pi_compose *)instance)->w) : st;
 }

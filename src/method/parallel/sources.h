@@ -24,6 +24,7 @@ typedef struct {
     p2pi_compose base;
     double beta, lambda;
     p2p_vec m, before;
+    p2p_vec point; /* x - lambda e */
 } p2pi_momentum;
 
 extern const p2pi_source p2pi_source_momentum, p2pi_source_global_momentum, p2pi_source_local_momentum;
