@@ -128,8 +128,6 @@ double p2pi_engine_pair_distance(const p2pi_engine *self);
 
 /** The edge has failed. It is skipped from now on, also in this hop, and its dual vectors become 0. */
 void p2pi_engine_drop(p2pi_engine *self, size_t neighbour);
-/** Returns 1 if the edge was dropped, by the driver or by p2pi_engine_close. */
-int p2pi_engine_dropped(const p2pi_engine *self, size_t neighbour);
 /** Some edge of the swarm has failed or was restored. down: some edge is down now. */
 void p2pi_engine_changed(p2pi_engine *self, int down);
 /** Multiply the common regulariser by this factor from now on. At first it is 1. */

@@ -17,12 +17,6 @@ p2pi_engine_drop(p2pi_engine *self, size_t neighbour)
 }
 
 int
-p2pi_engine_dropped(const p2pi_engine *self, size_t neighbour)
-{
-    return !comm_of(self, 0)->group.member[neighbour].alive;
-}
-
-int
 p2pi_engine_refused(const p2pi_engine *self, size_t neighbour)
 {
     int refused = 0;

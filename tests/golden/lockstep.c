@@ -305,6 +305,12 @@ lockstep_drop(lockstep *self, size_t i, size_t j)
     p2pi_engine_drop(self->engines[j], index_of(self, j, i));
 }
 
+int
+lockstep_dropped(const lockstep *self, size_t i, size_t neighbour)
+{
+    return !self->engines[i]->parts.at[0]->comm.group.member[neighbour].alive;
+}
+
 static p2p_status
 take_state(lockstep *self, size_t from, size_t to)
 {

@@ -69,5 +69,7 @@ p2p_status lockstep_hand(p2pi_engine *to, size_t neighbour, uint32_t slot, const
 /** Drop the edge at both ends; or make both ends take each other's shared state again; and tell every node. */
 void lockstep_drop(lockstep *self, size_t i, size_t j);
 p2p_status lockstep_restore(lockstep *self, size_t i, size_t j);
+/** Returns 1 if node i has dropped the edge to its neighbour with this index. */
+int lockstep_dropped(const lockstep *self, size_t i, size_t neighbour);
 
 #endif

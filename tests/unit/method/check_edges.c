@@ -162,7 +162,7 @@ START_TEST(a_restored_edge_is_used_again)
     lockstep_drop(&t.swarm, 6, 7);
     ck_ok(lockstep_rounds(&t.swarm, 30, 50));
     ck_ok(lockstep_restore(&t.swarm, 2, 3));
-    ck_assert_int_eq(p2pi_engine_dropped(t.swarm.engines[2], 1), 0);
+    ck_assert_int_eq(lockstep_dropped(&t.swarm, 2, 1), 0);
     ck_ok(lockstep_rounds(&t.swarm, 50, 60));
     ck_ok(lockstep_restore(&t.swarm, 6, 7));
     for (uint32_t k = 60; k < 8000 && lockstep_error(&t.swarm, t.optimum) > 1e-8; k++) {
@@ -186,8 +186,8 @@ START_TEST(a_lost_message_drops_the_edge)
     ck_ok(trial_start(&t, methods[_i][0], methods[_i][1]));
     t.swarm.arrives = lose_one_way;
     ck_ok(lockstep_rounds(&t.swarm, 0, 21));
-    ck_assert_int_eq(p2pi_engine_dropped(t.swarm.engines[2], 1), 1);
-    ck_assert_int_eq(p2pi_engine_dropped(t.swarm.engines[3], 0), 0);
+    ck_assert_int_eq(lockstep_dropped(&t.swarm, 2, 1), 1);
+    ck_assert_int_eq(lockstep_dropped(&t.swarm, 3, 0), 0);
     lockstep_drop(&t.swarm, 2, 3);
     ck_ok(lockstep_restore(&t.swarm, 2, 3));
     for (uint32_t k = 21; k < 8000 && lockstep_error(&t.swarm, t.optimum) > 1e-8; k++)
@@ -202,7 +202,7 @@ START_TEST(without_shared_state_a_lost_message_is_forgotten)
     ck_ok(trial_start(&t, "dgd", "identity"));
     t.swarm.arrives = lose_one_way;
     ck_ok(lockstep_rounds(&t.swarm, 0, 22));
-    ck_assert_int_eq(p2pi_engine_dropped(t.swarm.engines[2], 1), 0);
+    ck_assert_int_eq(lockstep_dropped(&t.swarm, 2, 1), 0);
     ck_assert_uint_eq(p2pi_engine_traits_of(t.swarm.engines[2])->shared, 0);
 }
 END_TEST
@@ -253,7 +253,7 @@ START_TEST(bad_shared_state_is_refused)
              "159 bytes, expected 160");
     shared[7] = NAN;
     ck_fails(p2pi_engine_restore(t.swarm.engines[0], 0, (uint8_t *)shared, bytes), P2P_EPROTO, "\"e\" is not finite");
-    ck_assert_int_eq(p2pi_engine_dropped(t.swarm.engines[0], 0), 1);
+    ck_assert_int_eq(lockstep_dropped(&t.swarm, 0, 0), 1);
     shared[7] = 0;
     ck_ok(p2pi_engine_restore(t.swarm.engines[0], 0, (uint8_t *)shared, bytes));
 }

@@ -126,7 +126,7 @@ START_TEST(absent_neighbours_weigh_nothing)
     for (size_t k = 0; k < 6; k++)
         ck_assert_double_eq_tol(p2p_vec_get(p2pi_engine_iterate(a), k),
                                 (1 - at.weights[1]) * x[k] + at.weights[1] * y[k], 1e-15);
-    ck_assert_int_eq(p2pi_engine_dropped(a, 0), 0);
+    ck_assert_int_eq(lockstep_dropped(&t.swarm, 0, 0), 0);
 }
 END_TEST
 
