@@ -9,8 +9,10 @@
 #include "base/file.h"
 #include "base/host.h"
 #include "base/option_value.h"
+#include "base/units_text.h"
 #include "swarm/description.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <yaml.h>
@@ -253,6 +255,18 @@ write_quoted(FILE *out, const char *prefix, const char *text)
     fputc('"', out);
 }
 
+/* The form for people has only three digits, so it is used only if it reads back as the same value. */
+static void
+write_quantity(FILE *out, p2p_quantity kind, const char *plain)
+{
+    double value = NAN, again;
+    p2p_quantity_text text;
+
+    p2pi_quantity_read(kind, plain, &value);
+    text = p2p_quantity_format(kind, value);
+    fputs(p2pi_quantity_read(kind, text.s, &again) && again == value ? text.s : plain, out);
+}
+
 static void
 write_key(FILE *out, const p2p_option *option, const char *value)
 {
@@ -266,6 +280,8 @@ write_key(FILE *out, const p2p_option *option, const char *value)
     fprintf(out, "%s: ", option->key);
     if (option->type == P2P_OPT_TEXT)
         write_quoted(out, "", value);
+    else if (option->type == P2P_OPT_TIME || option->type == P2P_OPT_SIZE)
+        write_quantity(out, option->type == P2P_OPT_TIME ? P2P_TIME : P2P_SIZE, value);
     else
         fputs(value, out);
     fputc('\n', out);

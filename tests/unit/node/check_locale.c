@@ -31,7 +31,7 @@ START_TEST(descriptions_are_the_same)
     ck_ok(p2p_swarm_add(s, "tcp://127.0.0.1:1", NULL));
     ck_ok(p2p_swarm_write(s, "swarm.yaml"));
     text = text_of("swarm.yaml");
-    ck_assert_ptr_nonnull(strstr(text, "\nround-timeout: 2.5\n"));
+    ck_assert_ptr_nonnull(strstr(text, "\nround-timeout: 2.5 s\n"));
     ck_ok(p2p_swarm_read(&t, "swarm.yaml"));
     ck_assert_str_eq(p2p_swarm_get(t, "method"), p2p_swarm_get(s, "method"));
     ck_fails(p2p_swarm_set(s, "tolerance", "0,5"), P2P_EINVAL, "tolerance=0,5: expected a number");
