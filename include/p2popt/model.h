@@ -37,6 +37,8 @@ typedef struct {
     uint32_t rounds;
     const unsigned char
         *ignored; /* a flag for each node whose data f leaves out, as of p2p_byzantine_nodes; may be NULL */
+    /** For rows from memory: a column of numbers for each feature, with its name and mean. NULL: as in the data. */
+    const p2p_column *columns;
 } p2p_training;
 
 /**
@@ -45,7 +47,7 @@ typedef struct {
  * @param problem  of any node. If it predicts no labels, or is NULL, the model has the kind P2P_MODEL_NONE.
  * @param x        p2p_problem_dim doubles.
  * @param training NULL: nothing is known about the run.
- * @return P2P_OK; P2P_EINVAL: training->size, or a rank is invalid; P2P_ENOMEM.
+ * @return P2P_OK; P2P_EINVAL: training->size, a rank or a column is invalid; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x,
                                  const p2p_training *training);

@@ -1,5 +1,6 @@
 """Copies rows from Python into data sets of the library."""
 
+import collections
 from typing import Any
 
 import numpy as np
@@ -22,3 +23,19 @@ def data_set(X: Any, y: Any = None) -> Any:
     rows.sum_duplicates()
     index = pointer("size_t", rows.indptr, np.uintp), pointer("uint32_t", rows.indices, np.uint32)
     return new("p2p_data", lib.p2p_data_from_sparse, *shape, *index, pointer("double", rows.data), labels)
+
+
+def column_names(frame: Any) -> list[str]:
+    """Return the names of the columns of a frame, as texts."""
+    return [str(name) for name in frame.columns]
+
+
+def column_means(X: Any) -> dict[str, float]:
+    """Return the name and the mean of each column of a frame. An array has no names, and gives an empty result."""
+    if not hasattr(X, "to_csv"):
+        return {}
+    names = column_names(X)
+    for name, count in collections.Counter(names).items():
+        if count > 1:
+            raise InvalidArgument(f"X has {count} columns with the name {name!r}: expected distinct names")
+    return dict(zip(names, np.asarray(X, np.float64).mean(0).tolist()))

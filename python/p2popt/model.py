@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from ._data import data_set
+from ._data import column_names, data_set
 from ._library import ffi, lib, text
 from .errors import InvalidArgument, NotSupported, check, new
 
@@ -40,7 +40,7 @@ class Model:
 
         a path          a file as for p2popt-predict(1), such as "new.csv".
         a DataFrame     columns are found by their names, and other columns are ignored. If `columns` is None, as for
-                        a model of `solve`, the frame counts as an array.
+                        a model that was fitted to an array, the frame counts as an array.
         an array (n, d) the d columns of the training table in their order, without the label. It may hold texts.
         a sparse matrix the features, with one column for each level of a text column.
 
@@ -131,11 +131,17 @@ class Model:
 
     def _read_through(self, path: str, rows: Any) -> Any:
         if self.columns is not None and hasattr(rows, "to_csv"):
-            rows.to_csv(path, index=False)
+            self._frame(rows).to_csv(path, index=False)
             return _log_notices(self._read(f"csv:header=yes,delimiter=comma,decimal=point:{path}"))
         with open(path, "wb") as file:
             np.save(file, self._table(rows))
         return self._read(f"npy:{path}")
+
+    def _frame(self, rows: Any) -> Any:
+        """Booleans and short floats become doubles, as in `solve`. Their texts would be other values."""
+        frame = rows.set_axis(column_names(rows), axis=1)
+        numbers = {name for i, name in enumerate(self.columns) if self._info.schema.columns[i].level_count == 0}
+        return frame.astype({name: float for name, t in frame.dtypes.items() if name in numbers and t.kind in "bf"})
 
     def _table(self, rows: Any) -> np.ndarray:
         table, width = np.asarray(rows), self._info.schema.column_count

@@ -10,7 +10,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from . import _units, results
-from ._data import data_set
+from ._data import column_means, data_set
 from ._library import ffi, lib, pointer, sized, text
 from ._swarm_run import SwarmRun
 from .errors import InvalidArgument, check, new
@@ -82,7 +82,7 @@ class Result:
         method: the method with the parameters that it has chosen.
     """
 
-    def __init__(self, run: SwarmRun, objective: Any, swarm: Swarm) -> None:
+    def __init__(self, run: SwarmRun, objective: Any, swarm: Swarm, means: dict[str, float]) -> None:
         last = run.rows[-1]
         self.x, self.end, self.method = run.x, run.end, run.parameters
         self.value, self.residual, self.seconds = last["value"], last["residual"], last["seconds"]
@@ -90,7 +90,7 @@ class Result:
         self._rows, self._absences, self._objective = run.rows, run.absences, objective
         self._is_byzantine = run.is_byzantine
         self._tolerance = float(swarm["tolerance"])
-        self._problem = swarm["problem"]
+        self._problem, self._means = swarm["problem"], means
         self._label = f"{swarm['method']}, {swarm['compressor']}"
 
     def __repr__(self) -> str:
@@ -116,6 +116,9 @@ class Result:
         training = sized("p2p_training", value=self.value, tolerance=self._tolerance, rounds=self.rounds)
         training.problem, training.ignored = spec, self._is_byzantine
         training.absences, training.absence_count = self._absences, len(self._absences)
+        names = {ffi.new("char[]", name.encode()): mean for name, mean in self._means.items()}
+        columns = ffi.new("p2p_column[]", [{"name": name, "mean": mean, "spread": 1} for name, mean in names.items()])
+        training.columns = columns if names else ffi.NULL
         if self._tolerance > 0:
             training.reached = lib.P2P_TOLERANCE_REACHED if self.end == "tolerance" else lib.P2P_TOLERANCE_MISSED
         if np.size(self.x) != (dim := lib.p2p_objective_dim(self._objective)):
@@ -149,7 +152,7 @@ def solve(
         fit = solve(X, y, "logistic:lambda=1e-2", nodes=8, method="cold", compressor="qinf:bits=2")
 
     Args:
-        X: shape (n, d), dense or a sparse matrix of scipy. It is copied.
+        X: shape (n, d), dense or a sparse matrix of scipy. It is copied. The model keeps the names of a DataFrame.
         y: shape (n,), numbers.
         problem: a spec of p2popt-problems(7). With its option weights=samples, f does not depend on `nodes`.
         nodes: number of nodes. Default: the size of a `Topology`, else 1.
@@ -178,10 +181,10 @@ def solve(
     is_byzantine = ffi.new("unsigned char[]", len(swarm))
     if byzantine:
         check(lib.p2p_byzantine_nodes(byzantine.encode(), len(swarm), is_byzantine))
-    objective = _objective_of(X, y, swarm, is_byzantine)
+    objective, means = _objective_of(X, y, swarm, is_byzantine), column_means(X)
     if "method" not in settings:
         _choose(swarm, objective, settings, transport)
-    result = Result(SwarmRun(swarm, objective, transport, byzantine, is_byzantine), objective, swarm)
+    result = Result(SwarmRun(swarm, objective, transport, byzantine, is_byzantine), objective, swarm, means)
     if tolerance > 0 and result.end != "tolerance":
         bound = "unknown" if math.isnan(result.residual) else f"at most {result.residual:.3g}"
         message = f"f - f* is {bound} after {result.rounds} rounds: the tolerance is {tolerance:g}"

@@ -89,3 +89,37 @@ def test_the_tool_applies_the_model_of_solve(problem):
     with open("fit.json") as file:
         stored = json.load(file)
     assert (stored["f"], stored["rounds"], stored["reached"], len(stored["sites"])) == (fit.value, 20, None, 3)
+
+
+FRAME = pandas.DataFrame({"âge, years": X[:, 0], 7: X[:, 1].astype(np.float32), "smoker": X[:, 2] > 0})
+
+
+@pytest.mark.parametrize("problem", ["ridge:intercept=yes", "logistic", "mlp"])
+def test_the_model_of_a_frame_finds_its_columns_by_name(problem):
+    y, array = Y if problem.startswith("ridge") else Y > 0, FRAME.to_numpy(float)
+    fit, shuffled = p2popt.solve(FRAME, y, problem, nodes=2, rounds=20), FRAME.iloc[:, ::-1].assign(other="text")
+    expected = p2popt.solve(array, y, problem, nodes=2, rounds=20).model.scores(array)
+    fit.model.save("fit.json")
+    for model in fit.model, p2popt.load_model("fit.json"):
+        assert model.columns == ["âge, years", "7", "smoker"]
+        assert_allclose(model.scores(shuffled), expected, 1e-12)
+        assert_allclose(model.scores(array), expected, 1e-12)
+        with pytest.raises(p2popt.InvalidArgument, match="smoker"):
+            model.predict(FRAME.drop(columns="smoker"))
+    shuffled.astype({"smoker": int, 7: float}).to_csv("rows.csv", index=False)
+    assert_allclose(predicted_by_tool("fit.json", "rows.csv")["prediction"], fit.model.predict(array), 1e-12)
+
+
+def test_the_columns_of_a_frame_name_the_coefficients():
+    assert list(p2popt.solve(FRAME, Y, "ridge", rounds=1).model.coefficients) == ["âge, years", "7", "smoker"]
+    with pytest.raises(p2popt.InvalidArgument, match="2 columns with the name 'a'"):
+        p2popt.solve(FRAME.set_axis(["a", "b", "a"], axis=1), Y, "ridge")
+
+
+def test_an_estimator_refuses_a_frame_in_another_order():
+    pytest.importorskip("sklearn")
+    from p2popt.sklearn import Ridge
+
+    frame = FRAME.rename(columns=str)
+    with pytest.raises(ValueError, match="order"):
+        Ridge().fit(frame, Y).predict(frame.iloc[:, ::-1])

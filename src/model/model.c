@@ -79,18 +79,35 @@ take_training(p2p_training *own, const p2p_training *given, const p2p_problem *p
     return P2P_OK;
 }
 
+/* Rows from memory have no columns, unless the program describes them. */
+static p2p_status
+name_columns(p2p_schema *schema, const p2p_column *columns)
+{
+    if (schema->column_count > 0)
+        return p2p_fail(P2P_EINVAL, "training: columns: expected NULL, because the data are a table");
+    for (size_t c = 0; c < schema->features; c++)
+        if (columns[c].name == NULL || columns[c].level_count > 0 || !isfinite(columns[c].mean))
+            return p2p_fail(P2P_EINVAL, "training: column %zu: expected a name, a finite mean and no levels", c);
+    schema->columns = columns;
+    schema->column_count = schema->features;
+    return P2P_OK;
+}
+
 static p2p_status
 take_solution(p2p_model *self, const p2p_problem *problem, const double *x, const p2p_training *training)
 {
     const int predicts = problem != NULL && problem->vt != NULL && problem->vt->describe != NULL;
     const p2p_data *data = problem != NULL ? problem->data : NULL;
-    const p2p_status st = predicts ? problem->vt->describe(problem, x, &self->predictor) : P2P_OK;
+    p2p_schema schema = data != NULL ? *p2p_data_schema(data) : (p2p_schema){ 0 };
+    p2p_status st = predicts ? problem->vt->describe(problem, x, &self->predictor) : P2P_OK;
 
     if (st != P2P_OK)
         return st;
     if (predicts)
-        p2pi_predictor_unscale(&self->predictor, p2p_data_schema(data));
-    if ((self->document = p2pi_model_encode(&self->predictor, data, training)) == NULL)
+        p2pi_predictor_unscale(&self->predictor, &schema);
+    if (training->columns != NULL && (st = name_columns(&schema, training->columns)) != P2P_OK)
+        return st;
+    if ((self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL, training)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for the model");
     return predicts ? p2pi_model_decode(self) : P2P_OK;
 }

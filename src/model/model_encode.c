@@ -202,12 +202,11 @@ needs_npz(const p2pi_predictor *model, const p2p_schema *schema)
 }
 
 json_t *
-p2pi_model_encode(const p2pi_predictor *model, const p2p_data *data, const p2p_training *training)
+p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p2p_training *training)
 {
-    const p2p_schema *schema = data != NULL ? p2p_data_schema(data) : NULL;
     json_t *all =
         json_pack("{s:s, s:o, s:o, s:s}", "format", P2PI_MODEL_FORMAT, "problem", text_json(training->problem),
-                  "data", text_json(data != NULL ? training->data : NULL), "kind", kinds[model->kind]);
+                  "data", text_json(schema != NULL ? training->data : NULL), "kind", kinds[model->kind]);
     int failed = 0;
 
     if (model->kind != P2P_MODEL_NONE) {

@@ -7,8 +7,8 @@
 /**
  * The member "layers" is null if the arrays need a .npz file. Returns NULL without memory.
  *
- * @param data of the problem; NULL only for the kind P2P_MODEL_NONE.
+ * @param schema of the data of the problem; NULL only for the kind P2P_MODEL_NONE.
  */
-json_t *p2pi_model_encode(const p2pi_predictor *predictor, const p2p_data *data, const p2p_training *training);
+json_t *p2pi_model_encode(const p2pi_predictor *predictor, const p2p_schema *schema, const p2p_training *training);
 
 #endif
