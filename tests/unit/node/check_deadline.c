@@ -70,6 +70,15 @@ START_TEST(one_given_up_too_early_has_twice_the_time)
 }
 END_TEST
 
+START_TEST(a_minimum_above_the_maximum_is_the_timeout)
+{
+    ck_assert_double_eq(p2pi_deadline_seconds(&d, 90, 60), 90);
+    for (int i = 0; i < 20; i++)
+        live_through(80);
+    ck_assert_double_eq(p2pi_deadline_seconds(&d, 90, 60), 90);
+}
+END_TEST
+
 Suite *
 deadline_suite(void)
 {
@@ -81,6 +90,7 @@ deadline_suite(void)
     tcase_add_test(tc, a_slow_one_has_twice_its_median);
     tcase_add_test(tc, an_unsteady_one_has_more);
     tcase_add_test(tc, one_given_up_too_early_has_twice_the_time);
+    tcase_add_test(tc, a_minimum_above_the_maximum_is_the_timeout);
     suite_add_tcase(suite, tc);
     return suite;
 }
