@@ -107,8 +107,6 @@ open_transfer(p2p_collective *c, const char *spec, const p2p_collective_config *
         model.flags |= P2PI_DECODED;
     else if (!plain && keeps_echo(c))
         model.flags |= P2PI_ECHOED;
-    if (!plain || (model.flags & (P2PI_DECODED | P2PI_MAY_BE_EMPTY)))
-        model.flags &= ~(unsigned)P2PI_CHECKED_LATE;
     return p2pi_hop_open(&c->comm->hop, &model, c->comm->arena, out);
 }
 
@@ -165,7 +163,7 @@ refuse_second_memory(const p2p_collective *c)
 p2p_status
 p2pi_encoding_open_compact(p2p_collective *c, const p2p_collective_config *config)
 {
-    const p2pi_transfer model = { .stream = c->stream > 0 ? c->stream - 1 : 0, .flags = P2PI_UNCHECKED };
+    const p2pi_transfer model = { .stream = c->stream > 0 ? c->stream - 1 : 0 };
     p2p_status st;
 
     c->comm->compact = c;
@@ -331,9 +329,7 @@ p2pi_encoding_move(p2p_collective *c, double to)
     for (size_t j = 0; j <= g->degree && st == P2P_OK; j++) {
         const p2p_vec h = p2pi_state_of(c->references, j);
 
-        if (c->used->flags & P2PI_UNCHECKED)
-            p2pi_transfer_add_if_valid(c->used, j, a, h);
-        else if (g->member[j].heard && c->used->message[j].len > 0)
+        if (g->member[j].heard && c->used->message[j].len > 0)
             st = replaces ? p2pi_transfer_get(c->used, j, h) : p2pi_transfer_add(c->used, j, a, h);
         if (st == P2P_OK && j < g->degree && c->references->told != NULL)
             st = move_told(c, j, a);

@@ -6,7 +6,7 @@
 
 /** Open a transfer for each compressor. model has the flags, the stream and the drawer of the route. */
 p2p_status p2pi_encoding_open(p2p_collective *c, const p2p_collective_config *config, p2pi_transfer model);
-/** As p2pi_encoding_open, and make c the compact collective. Its route reads messages by p2pi_transfer_add_if_valid. */
+/** As p2pi_encoding_open, and make c the compact collective. */
 p2p_status p2pi_encoding_open_compact(p2p_collective *c, const p2p_collective_config *config);
 /** Allocate the compression error, or the references of all members. */
 p2p_status p2pi_encoding_open_memory(p2p_collective *c, const p2p_collective_config *config);

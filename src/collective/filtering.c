@@ -168,7 +168,6 @@ p2pi_filter_overhear(p2p_collective *c)
     if (!(filter_of(c)->flags & P2P_FILTER_HEARS) || filter_of(c)->observe == NULL ||
         (c->flags & (P2P_SUMMED | P2P_RELAY)))
         return P2P_OK;
-    p2pi_transfer_check_late(c->used);
     for (size_t j = 0; j < g->degree && st == P2P_OK; j++) {
         const p2p_vec v = h != NULL ? p2pi_state_of(h, j) : p2pi_comm_scratch(c->comm, c->shape);
 

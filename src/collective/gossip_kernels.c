@@ -31,15 +31,16 @@ typedef struct {
 #undef REAL
 #undef FN
 
-int
+void
 p2pi_gossip_mix(double a, p2p_view y, double b, size_t count, const void *const *source, const double *weight,
                 p2p_vec z)
 {
     const operands v = { count, source, weight };
 
     if (z.type == P2P_F32)
-        return gossip_mix_f32(v, (float)a, y.data, (float)b, z.dim, z.data);
-    return gossip_mix_f64(v, a, y.data, b, z.dim, z.data);
+        gossip_mix_f32(v, (float)a, y.data, (float)b, z.dim, z.data);
+    else
+        gossip_mix_f64(v, a, y.data, b, z.dim, z.data);
 }
 
 void

@@ -8,12 +8,9 @@
 
 #include <p2popt/vector.h>
 
-/**
- * z = a y + b sum_j weight_j source_j, in the order of j; y is not read if a = 0. Sources are loose. Returns 0 if an
- * entry of z is not finite.
- */
-int p2pi_gossip_mix(double a, p2p_view y, double b, size_t count, const void *const *source, const double *weight,
-                    p2p_vec z);
+/** z = a y + b sum_j weight_j source_j, in the order of j; y is not read if a = 0. Sources are loose. */
+void p2pi_gossip_mix(double a, p2p_view y, double b, size_t count, const void *const *source, const double *weight,
+                     p2p_vec z);
 
 /** The use of a Laplacian s: z = y + a s. If y has no data, z = s. If z has no data, s is not needed. */
 typedef struct {

@@ -13,9 +13,8 @@ FN(all_zero)(const REAL flags[STRIP])
     return !any;
 }
 
-/* v - v is 0 for finite v, and NaN otherwise. Each entry of a strip has its own flag, so the loop vectorises. */
 STRIP_FUNCTION void
-FN(mix_strip)(const operands *v, REAL a, const REAL *y, REAL b, REAL *z, REAL *flags, size_t start, size_t n)
+FN(mix_strip)(const operands *v, REAL a, const REAL *y, REAL b, REAL *z, size_t start, size_t n)
 {
     const FN(gossip_loose) *first = STRIP_AT((const FN(gossip_loose) *)v->source[0], start);
     REAL sum[STRIP];
@@ -33,24 +32,20 @@ FN(mix_strip)(const operands *v, REAL a, const REAL *y, REAL b, REAL *z, REAL *f
     }
     if (a == 0)
         FOR_STRIP(i, n)
-            z[start + i] = sum[i] = b * sum[i];
+            z[start + i] = b * sum[i];
     else
         FOR_STRIP(i, n)
-            z[start + i] = sum[i] = a * y[start + i] + b * sum[i];
-    FOR_STRIP(i, n)
-        flags[i] += sum[i] - sum[i];
+            z[start + i] = a * y[start + i] + b * sum[i];
 }
 
-P2PI_CLONES static int
+P2PI_CLONES static void
 FN(gossip_mix)(operands v, REAL a, const REAL *y, REAL b, size_t dim, REAL *z)
 {
-    REAL flags[STRIP] = { 0 };
     size_t start = 0;
 
     for (; start + STRIP <= dim; start += STRIP)
-        FN(mix_strip)(&v, a, y, b, z, flags, start, STRIP);
-    FN(mix_strip)(&v, a, y, b, z, flags, start, dim % STRIP);
-    return FN(all_zero)(flags);
+        FN(mix_strip)(&v, a, y, b, z, start, STRIP);
+    FN(mix_strip)(&v, a, y, b, z, start, dim % STRIP);
 }
 
 STRIP_FUNCTION void
@@ -161,6 +156,7 @@ FN(gossip_add_and_use)(REAL *e, REAL c, const REAL *s, p2pi_gossip_result out)
     FN(add_and_use_strip)(e, c, s, &out, start, out.z.dim % STRIP);
 }
 
+/* v - v is 0 for finite v, and NaN otherwise. Each entry of a strip has its own flag, so the loop vectorises. */
 STRIP_FUNCTION void
 FN(innovation_strip)(const REAL *y, const REAL *e, FN(gossip_loose) * q, REAL *flags, size_t start, size_t n)
 {

@@ -147,6 +147,14 @@ p2pi_transfer_told(const p2pi_transfer *self, size_t neighbour)
 
 /* ---- receiving */
 
+/* Whether encode_plain can have written the message. If not, the compressor finds the reason. */
+static int
+has_finite_reals(const p2pi_transfer *self, p2pi_message message)
+{
+    return message.len == 1 + bytes_of_reals(self) && message.bytes[0] == 0 &&
+           p2pi_gossip_is_finite(self->shape.dim, self->shape.type, message.bytes + 1);
+}
+
 p2p_status
 p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
 {
@@ -156,31 +164,12 @@ p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
 
     if (message.doublings > most)
         return p2p_fail(P2P_EPROTO, "a range doubled %u times: expected at most %u", message.doublings, most);
-    if ((self->flags & P2PI_UNCHECKED) && message.len > 0)
-        return P2P_OK;
     if (self->decoded.count > 0)
         return decode(self, member, message, p2pi_state_at(&self->decoded, member));
-    if ((self->flags & P2PI_CHECKED_LATE) && message.len == 1 + bytes_of_reals(self) && message.bytes[0] == 0)
+    if (self->plain && has_finite_reals(self, message))
         return P2P_OK;
     env = p2pi_transfer_env(self, self->group->member[member].node, message.doublings);
     return p2p_compressor_check(self->compressor, &env, message.bytes, message.len);
-}
-
-size_t
-p2pi_transfer_check_late(const p2pi_transfer *self)
-{
-    size_t count = 0;
-
-    for (size_t j = 0; (self->flags & P2PI_CHECKED_LATE) && j < self->group->degree; j++) {
-        p2pi_group_member *m = &self->group->member[j];
-
-        if (!m->heard || p2pi_gossip_is_finite(self->shape.dim, self->shape.type, p2pi_transfer_reals(self, j)))
-            continue;
-        m->heard = 0;
-        m->refused = 1;
-        count++;
-    }
-    return count;
 }
 
 const void *
@@ -208,20 +197,6 @@ p2pi_transfer_add(const p2pi_transfer *self, size_t member, double a, p2p_vec y)
         return P2P_OK;
     env = p2pi_transfer_env(self, self->group->member[member].node, message.doublings);
     return p2p_compressor_axpy(self->compressor, &env, message.bytes, message.len, 1, a, y);
-}
-
-int
-p2pi_transfer_add_if_valid(const p2pi_transfer *self, size_t member, double a, p2p_vec y)
-{
-    p2pi_group_member *m = &self->group->member[member];
-    const p2pi_message q = fastest_form(self, member);
-    const p2p_env env = p2pi_transfer_env(self, m->node, q.doublings);
-
-    if (m->heard && q.len > 0 && p2p_compressor_axpy(self->compressor, &env, q.bytes, q.len, 0, a, y) != P2P_OK) {
-        m->heard = 0;
-        m->refused = 1;
-    }
-    return m->heard;
 }
 
 p2p_status

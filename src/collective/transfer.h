@@ -1,8 +1,8 @@
 /*
  * A transfer holds one message of each member of a group, all with the same compressor, during one hop.
  *
- * A message is read in one of three ways. Plain reals are read in place. Other messages are added directly from their
- * bytes, or are decoded once when they arrive, which also checks them.
+ * Each message is checked when it arrives, and is then read in one of three ways. Plain reals are read in place. Other
+ * messages are added directly from their bytes, or from the vector that their check has decoded.
  */
 #ifndef P2PI_TRANSFER_H
 #define P2PI_TRANSFER_H
@@ -25,12 +25,10 @@ enum {
     P2PI_MAY_BE_EMPTY = 1,
     P2PI_PRESENCE_BIT = 2, /* papers count one bit that says whether the message is empty */
     P2PI_DECODED = 4,      /* decode each message when it arrives */
-    P2PI_CHECKED_LATE = 8, /* plain reals are checked while they are mixed, which saves a pass */
-    P2PI_LOCAL = 16,       /* the message is not sent: every node is a root, and computes it itself */
-    P2PI_PERSONAL = 32,    /* each neighbour gets its own message, and the message of this node is not sent */
-    P2PI_UNCHECKED = 64,   /* p2pi_transfer_add_if_valid checks the messages, which saves a decoding */
-    P2PI_ECHOED = 128,     /* this node reads its own message from an echo, which costs a byte for each entry */
-    P2PI_RECEIVED = 256    /* this node never has a message of its own: it is a worker in a broadcast */
+    P2PI_LOCAL = 8,        /* the message is not sent: every node is a root, and computes it itself */
+    P2PI_PERSONAL = 16,    /* each neighbour gets its own message, and the message of this node is not sent */
+    P2PI_ECHOED = 32,      /* this node reads its own message from an echo, which costs a byte for each entry */
+    P2PI_RECEIVED = 64     /* this node never has a message of its own: it is a worker in a broadcast */
 };
 
 typedef struct p2pi_transfer p2pi_transfer;
@@ -90,16 +88,12 @@ p2pi_message p2pi_transfer_told(const p2pi_transfer *self, size_t neighbour);
 
 /** Check the message of a neighbour by the compressor. P2P_EPROTO. */
 p2pi_accept_fn p2pi_transfer_accept;
-/** With P2PI_CHECKED_LATE: refuse the neighbours whose reals are not finite. Returns their number. */
-size_t p2pi_transfer_check_late(const p2pi_transfer *self);
 
 /** Returns the reals of a member, at any alignment. NULL: its message is empty, or not decoded. */
 const void *p2pi_transfer_reals(const p2pi_transfer *self, size_t member);
 /** y += a q, or y = q, with q the vector of a member. An empty message counts as 0. */
 p2p_status p2pi_transfer_add(const p2pi_transfer *self, size_t member, double a, p2p_vec y);
 p2p_status p2pi_transfer_get(const p2pi_transfer *self, size_t member, p2p_vec y);
-/** As p2pi_transfer_add, but refuse a member whose message is invalid. Returns 0 if it is refused or was not heard. */
-int p2pi_transfer_add_if_valid(const p2pi_transfer *self, size_t member, double a, p2p_vec y);
 
 /** A compressor refuses a vector of the right shape only if an entry is not finite or too large. */
 static inline p2p_status

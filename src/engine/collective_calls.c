@@ -239,7 +239,6 @@ p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out)
         p2pi_part_of(m)->mistake = "p2p_hear_one reads the gossip or gather of this stage, in `receive`";
         return 0;
     }
-    p2pi_transfer_check_late(c->used);
     for (size_t k = 0; k <= g->degree; k++) {
         const size_t j = p2pi_group_ordered(g, k);
 

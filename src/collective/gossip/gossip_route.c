@@ -5,26 +5,15 @@
 
 #include <math.h>
 
-/* A long message is checked while it is added to its reference, if nothing else reads it. */
-static int
-checks_late(const p2p_collective *c)
-{
-    return (c->flags & P2P_SUM_ONLY) && c->shape.dim > P2PI_SHORT_VECTOR && !c->comm->screening.robust &&
-           c->comm->filter == NULL;
-}
-
 static p2p_status
 gossip_open(p2p_collective *c, const p2p_collective_config *config)
 {
     p2pi_comm *comm = c->comm;
-    p2pi_transfer model = { .stream = c->stream > 0 ? c->stream - 1 : 0 };
+    const p2pi_transfer model = { .stream = c->stream > 0 ? c->stream - 1 : 0 };
     p2p_status st = P2P_OK;
 
-    if (c->flags & P2P_BY_RULE) {
-        model.flags = c->memory != P2P_REFERENCE ? P2PI_CHECKED_LATE : 0;
+    if (c->flags & P2P_BY_RULE)
         st = p2pi_screening_for_gossip(&comm->screening, comm->shape, &comm->states);
-    }
-    model.flags |= checks_late(c) ? P2PI_UNCHECKED : 0;
     if (st == P2P_OK)
         st = p2pi_encoding_open(c, config, model);
     return st == P2P_OK ? p2pi_encoding_open_memory(c, config) : st;
@@ -104,7 +93,6 @@ weighted_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi
     const size_t degree = comm->group.degree;
     const void *const *v = (const void *const *)comm->source;
 
-    p2pi_transfer_check_late(c->used);
     for (size_t j = 0; j <= degree; j++) {
         comm->source[j] = reals_of(c, j);
         comm->target[j] = duals != NULL ? p2pi_state_at(duals, j).data : NULL;
@@ -127,9 +115,8 @@ gossip_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_g
 
 /* ---- mixing */
 
-/* Returns 0 if an entry of z is not finite. */
-static int
-mix_once(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
+static void
+weighted_mix(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
 {
     const p2pi_comm *comm = c->comm;
     const p2pi_group *g = &comm->group;
@@ -143,7 +130,7 @@ mix_once(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
         comm->source[count] = reals_of(c, j);
         comm->weight[count++] = g->weight[j];
     }
-    return p2pi_gossip_mix(a, y, b, count, (const void *const *)comm->source, comm->weight, z);
+    p2pi_gossip_mix(a, y, b, count, (const void *const *)comm->source, comm->weight, z);
 }
 
 /* All neighbours transmit at the same time, and the receiver adds its own noise. */
@@ -164,14 +151,10 @@ add_noise(const p2p_collective *c, double b, p2p_vec z)
     p2pi_channel_hiss(c->comm->channel, largest, g->rank, c->used->id, b, z);
 }
 
-/* An invalid vector shows in the result, and the mix is repeated without it. That is impossible if y is overwritten. */
 static p2p_status
 mix_dense(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
 {
-    if (a != 0 && y.data == z.data)
-        p2pi_transfer_check_late(c->used);
-    if (!mix_once(c, a, y, b, z) && p2pi_transfer_check_late(c->used) > 0)
-        mix_once(c, a, y, b, z);
+    weighted_mix(c, a, y, b, z);
     if (c->comm->channel != NULL && c->used->plain && !(c->flags & P2P_NUMBER))
         add_noise(c, b, z);
     return P2P_OK;
@@ -183,7 +166,6 @@ mix_sparse(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
     const p2pi_group *g = &c->comm->group;
     p2p_status st = P2P_OK;
 
-    p2pi_transfer_check_late(c->used);
     if (a == 0)
         p2p_vec_zero(z);
     else

@@ -83,8 +83,10 @@ half_end_hop(p2p_collective *c, size_t hop)
 
     (void)hop;
     for (size_t j = 0; j <= c->comm->group.degree && st == P2P_OK; j++) {
+        if (!c->comm->group.member[j].heard)
+            continue;
         load(self->references, j, 0, v);
-        if (p2pi_transfer_add_if_valid(c->used, j, 1, v))
+        if ((st = p2pi_transfer_add(c->used, j, 1, v)) == P2P_OK)
             st = store(self->references, j, 0, p2p_view_of(v));
     }
     return st;

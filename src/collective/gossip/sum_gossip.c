@@ -184,15 +184,19 @@ sum_end_hop(p2p_collective *c, size_t hop)
     const p2pi_sums *self = c->own;
     const p2pi_group *g = &c->comm->group;
     double weight = 0;
+    p2p_status st = P2P_OK;
 
     (void)hop;
     if (self->epoch->progress == IN_TRANSIT)
         self->epoch->progress = ANNOUNCED;
     read_announcements(c);
-    for (size_t j = 0; j < g->degree; j++)
-        if (!self->epoch->missing[j] && p2pi_transfer_add_if_valid(c->used, j, -g->weight[j], self->s))
-            weight += g->weight[j];
-    return add_own(c, weight, self->s);
+    for (size_t j = 0; j < g->degree && st == P2P_OK; j++) {
+        if (self->epoch->missing[j] || !g->member[j].heard)
+            continue;
+        st = p2pi_transfer_add(c->used, j, -g->weight[j], self->s);
+        weight += g->weight[j];
+    }
+    return st == P2P_OK ? add_own(c, weight, self->s) : st;
 }
 
 /* The neighbours do not use their edges to this node before its announcement. */

@@ -68,8 +68,8 @@ START_TEST(bad_messages_are_refused)
 }
 END_TEST
 
-/* Reals for a mean are looked through as they are mixed: the neighbour is left out, and the driver can ask for it. */
-START_TEST(bad_reals_of_a_mean_are_refused_late)
+/* The mean leaves the neighbour out. */
+START_TEST(bad_reals_of_a_mean_are_refused)
 {
     const p2pi_message *messages;
     p2p_neighbourhood at = p2p_topology_at(t.topology, 0);
@@ -88,18 +88,15 @@ START_TEST(bad_reals_of_a_mean_are_refused_late)
     sick = malloc(messages[0].len);
     memcpy(sick, messages[0].bytes, messages[0].len);
     memcpy(sick + 1 + 3 * sizeof nan, &nan, sizeof nan);
-    ck_ok(lockstep_hand(a, 0, 0, sick, messages[0].len));
+    ck_assert_int_eq(lockstep_hand(a, 0, 0, sick, messages[0].len), P2P_EPROTO);
     messages = t.swarm.sent[at.peers[1]].message;
     ck_ok(lockstep_hand(a, 1, 0, messages[0].bytes, messages[0].len));
     ck_ok(p2pi_engine_close(a));
-    ck_assert_int_eq(p2pi_engine_refused(a, 0), 1);
-    ck_assert_int_eq(p2pi_engine_refused(a, 1), 0);
     for (size_t k = 0; k < 6; k++)
         ck_assert_double_eq_tol(p2p_vec_get(p2pi_engine_iterate(a), k),
                                 (1 - at.weights[1]) * x[k] + at.weights[1] * y[k] - 0.1 * g[k], 1e-15);
     sick[0] = 1;
     ck_ok(lockstep_begin(&t.swarm, 0, 1));
-    ck_assert_int_eq(p2pi_engine_refused(a, 0), 0);
     ck_assert_int_eq(lockstep_hand(a, 0, 0, sick, messages[0].len), P2P_EPROTO);
     ck_assert_int_eq(lockstep_hand(a, 0, 0, sick, 0), P2P_EPROTO);
     free(sick);
@@ -514,7 +511,7 @@ engine_suite(void)
     tcase_add_test(tc, a_node_of_a_large_swarm_is_no_larger);
     tcase_add_test(tc, messages_stay_until_the_next_emit);
     tcase_add_test(tc, bad_messages_are_refused);
-    tcase_add_test(tc, bad_reals_of_a_mean_are_refused_late);
+    tcase_add_test(tc, bad_reals_of_a_mean_are_refused);
     tcase_add_test(tc, absent_neighbours_weigh_nothing);
     tcase_add_loop_test(tc, a_robust_rule_takes_the_place_of_the_mean, 0, sizeof ruled / sizeof *ruled);
     tcase_add_loop_test(tc, a_node_that_hears_nobody_goes_on_alone, 0, LONELY);

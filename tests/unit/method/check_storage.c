@@ -111,13 +111,13 @@ cut_short(void *user, uint32_t round, size_t from, size_t to, p2pi_message *mess
     return P2P_OK;
 }
 
-START_TEST(the_sender_of_an_invalid_message_is_refused)
+START_TEST(an_invalid_message_is_refused)
 {
     open_torus(P2P_F64, forms[_i].storage);
     ck_ok(trial_start(&t, "cold", "qinf:bits=4"));
     t.swarm.said = cut_short;
-    ck_ok(lockstep_rounds(&t.swarm, 0, 4));
-    ck_assert(p2pi_engine_refused(t.swarm.engines[1], 0) && !p2pi_engine_refused(t.swarm.engines[1], 1));
+    ck_ok(lockstep_rounds(&t.swarm, 0, 3));
+    ck_fails(lockstep_round(&t.swarm, 3), P2P_EPROTO, "qinf");
 }
 END_TEST
 
@@ -185,7 +185,7 @@ storage_suite(void)
     tcase_add_loop_test(tc, the_remaining_nodes_reach_their_optimum, 0, 3);
     tcase_add_test(tc, a_repeated_round_repeats_its_announcement);
     tcase_add_test(tc, rounding_errors_of_float_sums_stop_growing);
-    tcase_add_loop_test(tc, the_sender_of_an_invalid_message_is_refused, 0, 3);
+    tcase_add_loop_test(tc, an_invalid_message_is_refused, 0, 3);
     tcase_add_loop_test(tc, a_form_without_effect_is_refused, 0, 3);
     tcase_add_loop_test(tc, the_state_has_its_documented_size, 0, 6);
     suite_add_tcase(suite, tc);
