@@ -35,7 +35,7 @@ class Solver(BaseSolver):
     def set_objective(self, X, y, lmbd):
         # The benchmark minimises the sum of the losses, and p2popt their mean.
         self.X, self.y = X, y
-        self.problem = f"logistic:lambda={lmbd / len(y)},weights=samples"
+        self.problem = f"logistic:lambda={lmbd / len(y)},intercept=no"
 
     def run(self, rounds):
         self.beta = np.zeros(self.X.shape[1])

@@ -132,8 +132,6 @@ P2P_API const p2p_schema *p2p_data_schema(const p2p_data *self);
 P2P_API const char *p2p_data_summary(const p2p_data *self);
 /** Notice i, from 0, about a guess of the reader that can be wrong, or about missing values. NULL after the last. */
 P2P_API const char *p2p_data_guess(const p2p_data *self, size_t i);
-/** How problems map the labels ("labels 0 and 1 are taken as -1 and +1 by two-class problems"), or "" if they do not. */
-P2P_API const char *p2p_data_notice(const p2p_data *self);
 /** Which features of a dense table differ in size by a factor of 1000 or more, and what to do; "" if none do. */
 P2P_API const char *p2p_data_unequal(const p2p_data *self);
 

@@ -17,7 +17,7 @@ typedef enum {
     P2P_OPT_INT,    /* int64_t; P2P_AUTO_INT for "auto" */
     P2P_OPT_REAL,   /* double; NaN for "auto" (p2p_is_auto); also 1e-3, 1/8 */
     P2P_OPT_COUNT,  /* p2p_count: 10, 1% or 0.01 */
-    P2P_OPT_BOOL,   /* int64_t 0 or 1; 0/1, no/yes, false/true */
+    P2P_OPT_BOOL,   /* int64_t 0 or 1; 0/1, no/yes, false/true; P2P_AUTO_INT for "auto" */
     P2P_OPT_CHOICE, /* int64_t: index into the words of `min` */
     P2P_OPT_TEXT,   /* p2p_text; parentheses protect commas */
     P2P_OPT_STEP,   /* as REAL; where it may be auto, auto*4 too: NaN with a factor (p2p_auto_factor) */

@@ -1,6 +1,7 @@
 """Solves a built-in problem on arrays, with a swarm in this process."""
 
 import functools
+import itertools
 import logging
 import math
 import warnings
@@ -23,11 +24,30 @@ if TYPE_CHECKING:
     import pandas
 
 _AUTOMATIC = ("method", "compressor", "mixing")  # keys for which "auto" means not given
+_TABLE_DEFAULTS = {"intercept": "yes", "weights": "samples"}
 _logger = logging.getLogger("p2popt")
 
 
 class ToleranceWarning(RuntimeWarning):
     """A run has ended without a proof that it has met its tolerance."""
+
+
+def _options_of(name: str) -> list[str]:
+    """Return the keys of the options of a problem. An unknown problem has none."""
+    for entry in itertools.takewhile(bool, (lib.p2p_family_entry(lib.P2P_FAMILY_PROBLEM, i) for i in itertools.count())):
+        if text(entry.name) == name and entry.options:
+            return [text(key) for key in itertools.takewhile(bool, (entry.options[i].key for i in itertools.count()))]
+    return []
+
+
+def _for_table(problem: str) -> str:
+    """Complete a spec with the defaults for tables. The library cannot see that rows in memory are a table."""
+    name, _, rest = problem.partition(":")
+    automatic = [f"{key}=auto" for key in _TABLE_DEFAULTS]
+    options = [option for option in rest.split(",") if option and option not in automatic]
+    missing = set(_options_of(name)) - {option.partition("=")[0] for option in options}
+    added = [f"{key}={value}" for key, value in _TABLE_DEFAULTS.items() if key in missing]
+    return f"{name}:{','.join(options + added)}" if added else problem
 
 
 def _objective_of(X: ArrayLike, y: ArrayLike, swarm: Swarm, is_byzantine: Any) -> Any:
@@ -154,7 +174,8 @@ def solve(
     Args:
         X: shape (n, d), dense or a sparse matrix of scipy. It is copied. The model keeps the names of a DataFrame.
         y: shape (n,), numbers.
-        problem: a spec of p2popt-problems(7). With its option weights=samples, f does not depend on `nodes`.
+        problem: a spec of p2popt-problems(7). As for each table, the defaults are weights=samples and
+            intercept=yes. The intercept is the end of x. The positive class of a classifier is logged.
         nodes: number of nodes. Default: the size of a `Topology`, else 1.
         rounds: maximum number of rounds. Default: 1000.
         tolerance: the run ends when a proven bound on f - f* is at most this. 0: never. Default: 1e-10, or 0 if
@@ -175,6 +196,7 @@ def solve(
         raise InvalidArgument(f"nodes={nodes!r}: expected an integer from 1")
     if tolerance is None:
         tolerance = 1e-10 if rounds is None else 0
+    problem = _for_table(problem)
     swarm = Swarm(int(nodes), problem=problem, rounds=1000 if rounds is None else rounds, tolerance=tolerance)
     settings = {key: value for key, value in settings.items() if value != "auto" or key not in _AUTOMATIC}
     swarm = swarm.replace(**settings)
@@ -182,6 +204,8 @@ def solve(
     if byzantine:
         check(lib.p2p_byzantine_nodes(byzantine.encode(), len(swarm), is_byzantine))
     objective, means = _objective_of(X, y, swarm, is_byzantine), column_means(X)
+    if notice := text(lib.p2p_problem_notice(_first_problem(objective))):
+        _logger.info("%s", notice)
     if "method" not in settings:
         _choose(swarm, objective, settings, transport)
     result = Result(SwarmRun(swarm, objective, transport, byzantine, is_byzantine), objective, swarm, means)

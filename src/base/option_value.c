@@ -125,13 +125,18 @@ read_whole(const char *text, int64_t *value)
 }
 
 static int
+read_auto_int(const p2p_option *o, const char *text, int64_t *value)
+{
+    if (strcmp(text, "auto") != 0 || strcmp(o->value, "auto") != 0)
+        return 0;
+    *value = P2P_AUTO_INT;
+    return 1;
+}
+
+static int
 read_int(const p2p_option *o, const char *text, int64_t *value)
 {
-    if (strcmp(text, "auto") == 0 && strcmp(o->value, "auto") == 0) {
-        *value = P2P_AUTO_INT;
-        return 1;
-    }
-    return read_whole(text, value) && in_range(o, (double)*value);
+    return read_auto_int(o, text, value) || (read_whole(text, value) && in_range(o, (double)*value));
 }
 
 static int
@@ -232,8 +237,8 @@ read_value(const p2p_option *o, const char *text, void *where)
     case P2P_OPT_COUNT:
         return read_count(o, text, where);
     case P2P_OPT_BOOL:
-        return read_choice("0|1", text, where) || read_choice("no|yes", text, where) ||
-               read_choice("false|true", text, where);
+        return read_auto_int(o, text, where) || read_choice("0|1", text, where) ||
+               read_choice("no|yes", text, where) || read_choice("false|true", text, where);
     case P2P_OPT_CHOICE:
         return read_choice(o->min, text, where);
     case P2P_OPT_TEXT:
@@ -296,7 +301,7 @@ expected(const p2p_option *o, const char *refused, char *text, size_t cap)
         snprintf(text, cap, "%s", p2pi_quantity_expected(quantity_of(o), refused));
     else
         allowed(o, text, cap);
-    if (is_number(o) && strcmp(o->value, "auto") == 0)
+    if ((is_number(o) || o->type == P2P_OPT_BOOL) && strcmp(o->value, "auto") == 0)
         p2pi_text_append(text, cap, o->type == P2P_OPT_STEP ? ", auto, or a multiple such as auto*2" : ", or auto");
 }
 

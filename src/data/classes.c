@@ -1,7 +1,5 @@
 #include "data/classes.h"
 
-#include "base/text.h"
-
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -112,17 +110,4 @@ p2pi_classes_numbers(const p2pi_classes *self, size_t *count, double *scale, dou
     else
         snprintf(expected, sizeof expected, "0 to %zu or 1 to %zu, because classes=%zu", *count - 1, *count, *count);
     return refuse(self, expected);
-}
-
-void
-p2pi_classes_notice(const p2pi_classes *self, const p2p_column *label, char *text, size_t cap)
-{
-    if (label->level_count == 2)
-        p2pi_text_append(text, cap, "labels \"%.64s\" and \"%.64s\" are taken as -1 and +1 by two-class problems",
-                         label->levels[0], label->levels[1]);
-    else if (self->count == 2 && self->high == self->low + 1 && (self->low == 0 || self->low == 1))
-        p2pi_text_append(text, cap, "labels %g and %g are taken as -1 and +1 by two-class problems", self->low,
-                         self->high);
-    else if (self->low == 1 && self->count > 2 && self->high == (double)self->count)
-        p2pi_text_append(text, cap, "labels 1 to %zu are taken as classes 0 to %zu", self->count, self->count - 1);
 }

@@ -2,8 +2,8 @@
 #ifndef P2PI_CLASSES_H
 #define P2PI_CLASSES_H
 
-#include <p2popt/schema.h>
 #include <p2popt/status.h>
+#include <stddef.h>
 
 enum { P2PI_CLASSES_MAX = 1000 };
 
@@ -35,8 +35,5 @@ p2p_status p2pi_classes_signs(const p2pi_classes *self, double *scale, double *s
  * @param count K. If it is 0, it is set to the number of classes, and no class may be missing.
  */
 p2p_status p2pi_classes_numbers(const p2pi_classes *self, size_t *count, double *scale, double *shift);
-
-/** Append a message about these mappings, if they change the labels. */
-void p2pi_classes_notice(const p2pi_classes *self, const p2p_column *label, char *text, size_t cap);
 
 #endif

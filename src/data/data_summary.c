@@ -162,6 +162,7 @@ p2pi_scan_interpret(const p2pi_scan *scan, size_t features, p2pi_interpretation 
 void
 p2pi_data_summarise(p2p_data *data, const p2pi_scan *scan)
 {
+    data->whole->is_user_table = p2pi_origin_is_user_table(&scan->origin);
     p2pi_scan_interpret(scan, data->schema.features, &data->whole->read);
     if (p2pi_scan_is_table(scan) && data->schema.scale == P2P_SCALE_NONE)
         report_sizes(data->whole->unequal, &data->whole->ranges);

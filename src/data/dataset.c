@@ -47,7 +47,6 @@ p2pi_data_describe(p2p_data *self, const p2p_schema *schema)
     self->schema = *schema;
     self->schema.size = sizeof *schema;
     self->classes = p2pi_classes_of(schema->classes, schema->class_count);
-    p2pi_classes_notice(&self->classes, &schema->label, whole->labels, sizeof whole->labels);
     if (p2pi_arena_new(&whole->arena) != P2P_OK || p2pi_schema_keep(&self->schema, whole->arena) != P2P_OK)
         return P2P_ENOMEM;
     return p2pi_ranges_begin(&whole->ranges, schema->features, whole->arena);
@@ -250,12 +249,6 @@ const double *
 p2p_data_labels(const p2p_data *self)
 {
     return self->labels;
-}
-
-const char *
-p2p_data_notice(const p2p_data *self)
-{
-    return self->whole->labels;
 }
 
 const char *

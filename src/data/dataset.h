@@ -24,7 +24,8 @@ typedef struct {
     uint64_t digest;   /* of the file; 0: the nodes have no common file */
     p2pi_ranges ranges;
     const char *const *site_names;
-    char labels[P2PI_NOTICE_MAX], unequal[P2PI_NOTICE_MAX];
+    int is_user_table; /* a table, and no installed sample. The defaults of problems depend on it */
+    char unequal[P2PI_NOTICE_MAX];
     p2pi_interpretation read;
 } p2pi_whole_set;
 
@@ -32,9 +33,10 @@ struct p2p_data {
     p2pi_arena *arena; /* holds the rows */
     p2pi_rows rows;
     const double *labels;
-    size_t total; /* rows of all nodes; 0: not known */
-    size_t first; /* rows of the nodes with a lower rank */
-    int own;      /* each node has its own file */
+    size_t total;      /* rows of all nodes; 0: not known */
+    size_t first;      /* rows of the nodes with a lower rank */
+    int own;           /* each node has its own file */
+    int is_substitute; /* the rows stand for a file on another machine, whose classes are not known */
     p2pi_classes classes;
     p2p_schema schema;
     size_t *site_rows; /* of the schema */

@@ -55,6 +55,7 @@ find_sample(p2pi_origin *o, const char *name)
     char relative[256];
     p2p_status st;
 
+    o->is_sample = 1;
     if (name[0] == '\0' || strchr(name, '/') != NULL || strlen(name) > sizeof relative - 16)
         return unknown_sample(name);
     for (size_t i = 0; sample_suffixes[i] != NULL; i++) {

@@ -53,7 +53,7 @@ make_substitute(p2p_data **out, size_t features)
 }
 
 static p2p_status
-try_substitute(const p2p_node_config *config, const p2pi_shard_rule *rule, size_t size)
+try_substitute(const p2p_node_config *config, const p2pi_origin *origin, const p2pi_shard_rule *rule, size_t size)
 {
     p2p_problem *problem = NULL;
     p2p_data *data = NULL;
@@ -62,6 +62,8 @@ try_substitute(const p2p_node_config *config, const p2pi_shard_rule *rule, size_
     if (st != P2P_OK)
         return st;
     data->own = rule->own;
+    data->whole->is_user_table = p2pi_origin_is_user_table(origin);
+    data->is_substitute = 1;
     if (rule->own && !p2pi_shard_pools(rule, p2p_swarm_tolerated(config->swarm)))
         data->total = rule->rows;
     if ((st = open_problem(&problem, config, data)) == P2P_OK)
@@ -73,15 +75,15 @@ try_substitute(const p2p_node_config *config, const p2pi_shard_rule *rule, size_
 
 /* An error counts if it is the same for two sizes. Other errors depend on the data, such as too large a k of topk. */
 static p2p_status
-try_any_data(const p2p_node_config *config, const p2pi_shard_rule *rule)
+try_any_data(const p2p_node_config *config, const p2pi_origin *origin, const p2pi_shard_rule *rule)
 {
     char first[256];
     p2p_status st;
 
-    if (try_substitute(config, rule, 16) == P2P_OK)
+    if (try_substitute(config, origin, rule, 16) == P2P_OK)
         return P2P_OK;
     snprintf(first, sizeof first, "%s", p2p_last_error());
-    st = try_substitute(config, rule, 240);
+    st = try_substitute(config, origin, rule, 240);
     return strncmp(first, p2p_last_error(), sizeof first - 1) == 0 ? st : P2P_OK;
 }
 
@@ -143,8 +145,8 @@ p2pi_preflight(const p2p_node_config *config)
         (st = check_options(config->swarm, &origin, &rule)) != P2P_OK)
         return st;
     if (stat(origin.input.path, &file) != 0 || !S_ISREG(file.st_mode))
-        return try_any_data(config, &rule);
+        return try_any_data(config, &origin, &rule);
     if ((st = rehearse(*config, NULL)) != P2P_OK || !rule.own || (st = try_labels(config)) != P2P_OK)
         return st;
-    return try_any_data(config, &rule);
+    return try_any_data(config, &origin, &rule);
 }

@@ -18,12 +18,14 @@
 typedef struct {
     double lambda, l1, width; /* width: of the loss */
     int64_t intercept, weights;
+    p2p_text positive;
 } linear_param;
 
 typedef struct {
     linear_param param; /* first: options are parsed into it */
     p2pi_rows a;
     const double *b;
+    double scale, shift; /* with two classes: b = label * scale + shift */
 } linear;
 
 typedef enum { REGULAR_NONE, REGULAR_L2, REGULAR_NONCONVEX } regular;
@@ -260,7 +262,7 @@ linear_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
     out->kind = P2P_MODEL_LINEAR;
     out->logits = model_of(self)->loss == &p2pi_loss_logistic;
     if (model_of(self)->loss->two_classes)
-        p2pi_predictor_signs(out, self->data);
+        p2pi_predictor_signs(out, s->scale, s->shift);
     return p2pi_predictor_layer(out, 1, s->a.cols, x, s->param.intercept ? x + s->a.cols : NULL);
 }
 
@@ -296,18 +298,18 @@ static p2p_status
 take_labels(p2p_problem *self)
 {
     linear *s = self->state;
-    double *b, scale, shift;
+    double *b;
     p2p_status st;
 
     s->b = self->data->labels;
     if (!model_of(self)->loss->two_classes)
         return P2P_OK;
-    if ((st = p2pi_classes_signs(&self->data->classes, &scale, &shift)) != P2P_OK || scale == 1)
+    if ((st = p2pi_problem_signs(self, s->param.positive.s, &s->scale, &s->shift)) != P2P_OK || s->scale == 1)
         return st;
     if ((b = p2pi_arena_array(self->arena, self->samples, sizeof *b)) == NULL)
         return P2P_ENOMEM;
     for (size_t j = 0; j < self->samples; j++)
-        b[j] = scale * self->data->labels[j] + shift;
+        b[j] = s->scale * self->data->labels[j] + s->shift;
     s->b = b;
     return P2P_OK;
 }
@@ -349,15 +351,19 @@ linear_open(p2p_problem *self)
     {                                                                                                                \
         "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the regulariser", offsetof(linear_param, lambda)   \
     }
-#define INTERCEPT                                                                                                    \
+#define POSITIVE                                                                                                     \
     {                                                                                                                \
-        "intercept", P2P_OPT_BOOL, "no", NULL, NULL, "append a column of ones, not regularised",                     \
-            offsetof(linear_param, intercept)                                                                        \
+        "positive", P2P_OPT_TEXT, "", NULL, NULL, "class with the label +1; empty: the second in ascending order",   \
+            offsetof(linear_param, positive)                                                                         \
     }
+#define INTERCEPT P2PI_INTERCEPT_OPTION(linear_param, intercept)
 
 static const p2p_option plain_options[] = { INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL } };
 static const p2p_option lambda_options[] = {
     LAMBDA, INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL }
+};
+static const p2p_option logistic_options[] = {
+    LAMBDA, POSITIVE, INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL }
 };
 static const p2p_option lasso_options[] = { { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the 1-norm",
                                               offsetof(linear_param, l1) },
@@ -382,6 +388,7 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
                                             "width of the smoothed interval of the hinge",
                                             offsetof(linear_param, width) },
                                           LAMBDA,
+                                          POSITIVE,
                                           INTERCEPT,
                                           P2PI_WEIGHTS_OPTION(linear_param, weights),
                                           { .key = NULL } };
@@ -417,9 +424,9 @@ MEMBER(elastic_net, "elastic-net", "least squares + l1 |x|_1 + l2/2 |x|^2", "Zou
 MEMBER(huber, "huber", "Huber's robust regression + lambda/2 |x|^2", "Huber, Annals of Mathematical Statistics 1964",
        huber_options, NULL, &p2pi_loss_huber, REGULAR_L2);
 MEMBER(logistic, "logistic", "logistic regression of two classes + lambda/2 |x|^2", "Cox, JRSS B 1958",
-       lambda_options, linear_accuracy, &p2pi_loss_logistic, REGULAR_L2);
+       logistic_options, linear_accuracy, &p2pi_loss_logistic, REGULAR_L2);
 MEMBER(logistic_nc, "logistic-nc", "logistic regression + nonconvex lambda sum x^2/(1+x^2)",
-       "Antoniadis, Gijbels, Nikolova, AISM 2011", lambda_options, linear_accuracy, &p2pi_loss_logistic,
+       "Antoniadis, Gijbels, Nikolova, AISM 2011", logistic_options, linear_accuracy, &p2pi_loss_logistic,
        REGULAR_NONCONVEX);
 MEMBER(svm, "svm", "support vector machine with a smoothed hinge + lambda/2 |x|^2",
        "Shalev-Shwartz, Zhang, JMLR 2013", svm_options, linear_accuracy, &p2pi_loss_hinge, REGULAR_L2);

@@ -51,11 +51,8 @@ p2pi_predictor_classes(p2pi_predictor *self, const p2p_data *data, size_t count)
 }
 
 void
-p2pi_predictor_signs(p2pi_predictor *self, const p2p_data *data)
+p2pi_predictor_signs(p2pi_predictor *self, double scale, double shift)
 {
-    double scale, shift;
-
-    p2pi_classes_signs(&data->classes, &scale, &shift);
     self->classes = 2;
     self->first_label = (-1 - shift) / scale;
     self->label_step = 2 / scale;

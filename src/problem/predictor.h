@@ -27,7 +27,7 @@ p2p_status p2pi_predictor_layer(p2pi_predictor *self, size_t outputs, size_t inp
 
 /** Set the classes of a problem that maps the labels of the data to 0 .. count - 1, or to -1 and +1. */
 void p2pi_predictor_classes(p2pi_predictor *self, const p2p_data *data, size_t count);
-void p2pi_predictor_signs(p2pi_predictor *self, const p2p_data *data);
+void p2pi_predictor_signs(p2pi_predictor *self, double scale, double shift);
 
 /** Make a predictor of scaled features one of the features in the units of the file. */
 void p2pi_predictor_unscale(p2pi_predictor *self, const p2p_schema *schema);

@@ -39,11 +39,10 @@ p2pi_problem_named(const char *spec)
 
 /* ---- making */
 
-/* Name and options, with every option at its default or as given; the canonical text. */
+/* Name and options, with every option at its default or as given. */
 static p2p_status
 parse(p2p_problem *self, const char *spec)
 {
-    char canonical[P2PI_SPEC_MAX];
     p2pi_span name, options;
     size_t index;
     p2p_status st;
@@ -54,9 +53,35 @@ parse(p2p_problem *self, const char *spec)
     self->vt = members[index];
     if ((self->state = p2pi_arena_take(self->arena, self->vt->state_size)) == NULL)
         return P2P_ENOMEM;
-    if ((st = p2pi_spec_parse("problem", &self->vt->entry, options, self->state)) != P2P_OK)
-        return st;
+    return p2pi_spec_parse("problem", &self->vt->entry, options, self->state);
+}
+
+/* Returns NULL if the problem lacks this option. */
+static int64_t *
+option_named(const p2p_problem *self, const char *key)
+{
+    const p2p_option *option = p2pi_option_find(self->vt->entry.options, p2pi_span_of(key));
+
+    return option != NULL ? (int64_t *)((char *)self->state + option->offset) : NULL;
+}
+
+/* A table gets the model of statistical software. Other data keep that of the papers, whose optima are recorded. */
+static p2p_status
+complete_options(p2p_problem *self)
+{
+    const int is_table = self->data != NULL && self->data->whole->is_user_table;
+    int64_t *weights = option_named(self, "weights"), *intercept = option_named(self, "intercept");
+    char canonical[P2PI_SPEC_MAX];
+
+    if (is_table && weights != NULL && *weights == P2PI_WEIGHTS_AUTO) {
+        self->lacks_total = self->data->total == 0;
+        *weights = self->lacks_total ? P2PI_WEIGHTS_NODES : P2PI_WEIGHTS_SAMPLES;
+    }
+    if (is_table && intercept != NULL && *intercept == P2P_AUTO_INT)
+        *intercept = 1;
     p2pi_spec_format(&self->vt->entry, self->state, canonical, sizeof canonical);
+    if (intercept != NULL && *intercept == P2P_AUTO_INT)
+        *intercept = 0;
     self->spec = p2pi_arena_text(self->arena, canonical);
     return self->spec ? P2P_OK : P2P_ENOMEM;
 }
@@ -79,7 +104,7 @@ static p2p_status
 open_built_in(p2p_problem *self)
 {
     const unsigned traits = self->vt->traits;
-    const p2p_option *weights = p2pi_option_find(self->vt->entry.options, p2pi_span_of("weights"));
+    const int64_t *weights = option_named(self, "weights");
     p2p_status st;
 
     if (self->data != NULL && self->data->schema.label.level_count > 0 && self->vt->accuracy == NULL)
@@ -93,8 +118,7 @@ open_built_in(p2p_problem *self)
         if (self->data->own && (traits & P2PI_PROBLEM_WHOLE))
             return p2p_fail(P2P_EINVAL, "depends on the rows of all nodes: expected a shard rule other than own");
         self->samples = self->data->rows.rows;
-        self->weighs_samples =
-            weights != NULL && *(const int64_t *)((const char *)self->state + weights->offset) == 1;
+        self->weighs_samples = weights != NULL && *weights == P2PI_WEIGHTS_SAMPLES;
         if (self->weighs_samples)
             self->weight = (double)self->nodes * (double)self->samples / (double)self->data->total;
     } else if (self->data != NULL && !(traits & P2PI_PROBLEM_VALUES))
@@ -121,7 +145,7 @@ p2p_problem_new(p2p_problem **out, const char *spec, const p2p_data *data, p2p_d
         return p2pi_fail_memory("problem", sizeof *self);
     *self = (p2p_problem){ .type = type, .data = data, .node = node, .nodes = nodes, .seed = seed, .weight = 1 };
     if ((st = p2pi_arena_new(&self->arena)) == P2P_OK && (st = parse(self, spec)) == P2P_OK &&
-        (st = open_built_in(self)) != P2P_OK)
+        (st = complete_options(self)) == P2P_OK && (st = open_built_in(self)) != P2P_OK)
         p2pi_fail_context(st, "problem \"%s\"", self->vt->entry.name);
     if (st != P2P_OK || (st = make_scratch(self)) != P2P_OK)
         p2p_problem_destroy(&self);
@@ -274,6 +298,12 @@ const char *
 p2p_problem_spec(const p2p_problem *self)
 {
     return self->spec;
+}
+
+const char *
+p2p_problem_notice(const p2p_problem *self)
+{
+    return self->notice != NULL ? self->notice : "";
 }
 
 void

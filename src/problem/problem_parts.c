@@ -6,6 +6,7 @@
 
 #include <p2popt/random.h>
 
+#include <stdio.h>
 #include <string.h>
 
 /* Reserve one more layer. The few smaller arrays stay in the arena. */
@@ -69,9 +70,16 @@ p2pi_problem_starts_apart(const p2p_problem *self)
     return self->vt != NULL && (self->vt->traits & P2PI_PROBLEM_APART) != 0;
 }
 
+static p2p_status
+keep_notice(p2p_problem *self, const char *text)
+{
+    return (self->notice = p2pi_arena_text(self->arena, text)) != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
 p2p_status
 p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, const uint32_t **labels)
 {
+    char notice[P2PI_NOTICE_MAX];
     uint32_t *numbers;
     double scale, shift;
     p2p_status st;
@@ -86,7 +94,60 @@ p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, const uint3
     for (size_t j = 0; j < self->samples; j++)
         numbers[j] = (uint32_t)(self->data->labels[j] * scale + shift);
     *labels = numbers;
-    return P2P_OK;
+    if (shift != -1)
+        return P2P_OK;
+    snprintf(notice, sizeof notice, "labels 1 to %zu are taken as classes 0 to %zu", *count, *count - 1);
+    return keep_notice(self, notice);
+}
+
+/* A label as the file has it. */
+static p2p_text
+class_name(const p2p_column *label, double value)
+{
+    p2p_text name;
+
+    if (value >= 0 && value < (double)label->level_count)
+        snprintf(name.s, sizeof name.s, "%s", label->levels[(size_t)value]);
+    else
+        snprintf(name.s, sizeof name.s, "%d", (int)value);
+    return name;
+}
+
+static int
+names_class(const char *word, const p2p_column *label, const p2p_text *name)
+{
+    return strcmp(word + (label->level_count == 0 && word[0] == '+'), name->s) == 0;
+}
+
+p2p_status
+p2pi_problem_signs(p2p_problem *self, const char *positive, double *scale, double *shift)
+{
+    const p2p_column *label = &self->data->schema.label;
+    const p2p_status st = p2pi_classes_signs(&self->data->classes, scale, shift);
+    char notice[P2PI_NOTICE_MAX];
+    p2p_text names[2];
+    int swaps;
+
+    if (st != P2P_OK || self->data->is_substitute)
+        return st;
+    if (label->level_count == 1)
+        return p2p_fail(P2P_EINVAL, "all labels are \"%.64s\": expected two classes", label->levels[0]);
+    names[0] = class_name(label, (-1 - *shift) / *scale);
+    names[1] = class_name(label, (1 - *shift) / *scale);
+    swaps = names_class(positive, label, &names[0]);
+    if (positive[0] != '\0' && !swaps && !names_class(positive, label, &names[1]))
+        return p2p_fail(P2P_EINVAL, "positive=%.64s: expected the class \"%.64s\" or \"%.64s\"", positive, names[0].s,
+                        names[1].s);
+    if (swaps) {
+        *scale = -*scale;
+        *shift = -*shift;
+    }
+    if (*scale == 1 && !self->data->whole->is_user_table)
+        return P2P_OK;
+    snprintf(notice, sizeof notice,
+             "the positive class is \"%.64s\"; the problem option positive=%.64s selects the other one",
+             names[!swaps].s, names[swaps].s);
+    return keep_notice(self, notice);
 }
 
 p2p_status

@@ -56,6 +56,7 @@ struct p2p_problem {
     p2pi_arena *arena; /* holds everything pointed at, but the data */
     void *state;
     const char *spec;
+    const char *notice; /* p2p_problem_notice; NULL: none */
     p2p_layer *layers;
     size_t layer_count, layer_capacity, dim, samples;
     unsigned flags;
@@ -68,6 +69,7 @@ struct p2p_problem {
     uint64_t seed;
     int weighs_samples;   /* the option weights is samples */
     double weight;        /* f_i is multiplied by it */
+    int lacks_total;      /* the rows of a table have unequal weights, only because their total is not known */
     double *x, *g;        /* a float node's vectors as doubles */
     double *hessian_work; /* from the first Hessian on */
     int have_constants;
@@ -111,11 +113,17 @@ p2p_status p2pi_problem_layer(p2p_problem *self, const char *name, size_t rows, 
  */
 p2p_status p2pi_problem_set(p2p_problem *self, const char *text);
 
-/** weights=nodes|samples, for members with data. p2p_problem_new finds the option by its name and applies it. */
+/* p2p_problem_new finds these two options by their names. It replaces auto before `open`, and applies the weights. */
+enum { P2PI_WEIGHTS_AUTO, P2PI_WEIGHTS_NODES, P2PI_WEIGHTS_SAMPLES };
 #define P2PI_WEIGHTS_OPTION(type, field)                                                                             \
     {                                                                                                                \
-        "weights", P2P_OPT_CHOICE, "nodes", "nodes|samples", NULL,                                                   \
-            "equal weight in f for all nodes, or for all samples", offsetof(type, field)                             \
+        "weights", P2P_OPT_CHOICE, "auto", "auto|nodes|samples", NULL,                                               \
+            "equal weight in f for all nodes, or for all samples; auto: samples for a table", offsetof(type, field)  \
+    }
+#define P2PI_INTERCEPT_OPTION(type, field)                                                                           \
+    {                                                                                                                \
+        "intercept", P2P_OPT_BOOL, "auto", NULL, NULL,                                                               \
+            "add a constant term, not regularised; auto: yes for a table", offsetof(type, field)                     \
     }
 
 /** n numbers in the arena, uniform in [low, high), from a round of the node's data stream. P2P_ENOMEM. */
@@ -129,6 +137,12 @@ void p2pi_problem_small_start(p2p_problem *self, double *x);
  * @param wish the option classes: P2P_AUTO_INT, or how many. At least two. P2P_EINVAL, P2P_ENOMEM.
  */
 p2p_status p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, const uint32_t **labels);
+/**
+ * The samples' classes as sign = label * scale + shift, with the sign -1 or +1.
+ *
+ * @param positive the class with the sign +1; "": the second one. P2P_EINVAL, P2P_ENOMEM.
+ */
+p2p_status p2pi_problem_signs(p2p_problem *self, const char *positive, double *scale, double *shift);
 /** Memory for Hessians, as much at each call, zeroed at the first: rounds after that allocate nothing. NULL: P2P_ENOMEM. */
 double *p2pi_problem_hessian_work(p2p_problem *self, size_t entries);
 

@@ -14,29 +14,35 @@ data_file_report_guesses(const p2p_data *data)
         fprintf(stderr, "%s: notice: %s\n", command_program, p2p_data_guess(data, i));
 }
 
+static int
+is_user_table(const p2p_data *data, const char *path)
+{
+    return p2p_data_schema(data)->column_count > 0 && strncmp(path, "sample:", 7) != 0;
+}
+
 void
 data_file_report(const p2p_data *data, const char *path)
 {
-    if (p2p_data_schema(data)->column_count == 0 || strncmp(path, "sample:", 7) == 0)
+    if (!is_user_table(data, path))
         return;
     progress_clear();
     fprintf(stderr, "%s: %s: %s\n", command_program, path, p2p_data_summary(data));
     data_file_report_guesses(data);
 }
 
-/* Returns 1 if the problem has the option intercept, and the spec does not switch it on. */
+void
+data_file_report_classes(const p2p_data *data, const char *path, const p2p_problem *problem)
+{
+    if (is_user_table(data, path) && p2p_problem_notice(problem)[0] != '\0')
+        fprintf(stderr, "%s: notice: %s\n", command_program, p2p_problem_notice(problem));
+}
+
+/* Returns 1 if the user has switched the intercept off. */
 static int
 lacks_intercept(const char *spec)
 {
-    const size_t length = strcspn(spec, ":");
-    const p2p_entry *entry;
-
-    for (size_t i = 0; (entry = p2p_family_entry(P2P_FAMILY_PROBLEM, i)) != NULL; i++)
-        if (strlen(entry->name) == length && strncmp(entry->name, spec, length) == 0)
-            for (const p2p_option *o = entry->options; o != NULL && o->key != NULL; o++)
-                if (strcmp(o->key, "intercept") == 0)
-                    return strstr(spec, "intercept") == NULL || strstr(spec, "intercept=no") != NULL;
-    return 0;
+    return strstr(spec, "intercept=no") != NULL || strstr(spec, "intercept=0") != NULL ||
+           strstr(spec, "intercept=false") != NULL;
 }
 
 /* Labels that were centred and then rounded still count as centred. */

@@ -13,6 +13,9 @@ void data_file_report(const p2p_data *data, const char *path);
 /** Print only the guesses. */
 void data_file_report_guesses(const p2p_data *data);
 
+/** For such a table, print the positive class of the problem on standard error. */
+void data_file_report_classes(const p2p_data *data, const char *path, const p2p_problem *problem);
+
 /** Recommend scale and intercept=yes on standard error, if the problem with this spec needs them. */
 void data_file_advise(const p2p_data *data, const char *path, const char *problem);
 

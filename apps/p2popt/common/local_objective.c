@@ -24,8 +24,10 @@ local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, c
     p2p_data_destroy(&whole);
     if (st != P2P_OK)
         return st;
-    if (*path != '\0')
+    if (*path != '\0') {
+        data_file_report_classes(p2p_objective_shard(*out, 0), path, local_objective_first(*out));
         data_file_advise(p2p_objective_shard(*out, 0), path, problem);
+    }
     for (size_t rank = 0; rank < nodes; rank++)
         if (is_byzantine[rank])
             p2p_objective_exclude(*out, rank);

@@ -63,7 +63,7 @@ explain_condition(const slow_run *run, double condition, FILE *out)
         fprintf(out, "slow: the condition number is about %.2g. Try ", condition);
     if (run->data != NULL && p2p_data_schema(run->data)->column_count > 0 &&
         p2p_data_schema(run->data)->scale == P2P_SCALE_NONE)
-        fputs("scale=standard in --data with intercept=yes in --problem, ", out);
+        fputs("scale=standard in --data, ", out);
     if (p2p_problem_samples(run->parts[0]) > 0)
         fputs("a problem with a larger lambda, ", out);
     fputs("more --rounds, or --method auto if you have named a method\n", out);

@@ -329,15 +329,6 @@ check_gradient(solution *s, const request *r)
     return P2P_OK;
 }
 
-/* Others use labels as the numbers they are. */
-static int
-takes_classes(const solution *s)
-{
-    double accuracy;
-
-    return p2p_problem_accuracy(s->parts[0], (p2p_view){ s->x, s->dim, P2P_F64 }, &accuracy) == P2P_OK;
-}
-
 static int
 run(int argc, char **argv)
 {
@@ -346,8 +337,8 @@ run(int argc, char **argv)
     p2p_status st = open_parts(&s, &r);
     int code;
 
-    if (st == P2P_OK && s.whole != NULL && p2p_data_notice(s.whole)[0] != '\0' && takes_classes(&s))
-        fprintf(stderr, "p2popt solve: %s: %s\n", r.data, p2p_data_notice(s.whole));
+    if (st == P2P_OK && p2p_problem_notice(s.parts[0])[0] != '\0')
+        fprintf(stderr, "p2popt solve: %s: %s\n", r.data, p2p_problem_notice(s.parts[0]));
     if (st == P2P_OK && s.whole != NULL)
         data_file_advise(s.whole, r.data, r.problem);
     if (st == P2P_OK)

@@ -97,8 +97,24 @@ p2pi_loading_begin(p2pi_machine *self, p2p_problem *problem)
     return self->given.scan == NULL ? make_problem(self) : P2P_OK;
 }
 
-void
-p2pi_loading_report(const p2pi_machine *self)
+static void
+report_problem(const p2pi_machine *self)
+{
+    const p2p_problem *problem = self->given.problem;
+
+    if (problem == NULL || problem->data == NULL || !problem->data->whole->is_user_table)
+        return;
+    if (problem->notice != NULL)
+        p2pi_node_log(&self->node, 2, "%s", problem->notice);
+    if (problem->lacks_total)
+        p2pi_node_log(
+            &self->node, 1,
+            "each site has the same weight, whatever its number of rows, because the total is not known: "
+            "shard=own:rows=N gives each row the same weight, and weights=nodes confirms the present weights");
+}
+
+static void
+report_table(const p2pi_machine *self)
 {
     const p2p_data *data = self->given.data;
     p2pi_interpretation read;
@@ -112,6 +128,13 @@ p2pi_loading_report(const p2pi_machine *self)
     p2pi_node_log(&self->node, 2, "%s: %s", self->node.values->data.s, read.summary);
     for (size_t i = 0; i < read.guesses.count; i++)
         p2pi_node_log(&self->node, 2, "%s", read.guesses.text[i]);
+}
+
+void
+p2pi_loading_report(const p2pi_machine *self)
+{
+    report_table(self);
+    report_problem(self);
 }
 
 /* ---- pooled columns */
@@ -163,7 +186,9 @@ read_pooled(p2pi_machine *self, const p2pi_profile *pooled)
     data->schema.site_count = p2p_swarm_size(node->swarm);
     data->schema.site_rows = p2pi_column_statistics_rows(self->column_statistics);
     p2pi_scan_destroy(&self->given.scan);
-    return make_problem(self);
+    if ((st = make_problem(self)) == P2P_OK)
+        report_problem(self);
+    return st;
 }
 
 /* The sums are added after all handshakes, so that the reason of a refusal reaches every neighbour. */

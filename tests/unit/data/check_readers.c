@@ -40,7 +40,6 @@ START_TEST(libsvm_as_people_write_it)
     check_entries(data, 3, 3, labels, a);
     ck_assert_ptr_nonnull(data->rows.columns); /* 3 of 9 entries: sparse */
     ck_assert_uint_eq(data->classes.count, 2);
-    ck_assert_str_eq(p2p_data_notice(data), "");
     p2p_data_destroy(&data);
     ck_assert_ptr_null(data);
 }
@@ -436,7 +435,6 @@ START_TEST(samples_are_installed)
     ck_assert_uint_eq(p2p_data_rows(data), samples[_i].rows);
     ck_assert_uint_eq(p2p_data_features(data), samples[_i].features);
     ck_assert_uint_eq(data->classes.count, samples[_i].classes);
-    ck_assert_str_eq(p2p_data_notice(data), "");
     p2p_data_destroy(&data);
 }
 END_TEST
@@ -465,25 +463,24 @@ END_TEST
 
 /* ---- labels */
 
-START_TEST(notices_of_labels)
+START_TEST(classes_of_labels)
 {
     static const struct {
-        const char *text, *notice;
+        const char *text;
         size_t classes;
     } sets[] = {
-        { "1 1:1\n-1 1:1\n", "", 2 },
-        { "0 1:1\n1 1:1\n0 1:1\n", "labels 0 and 1 are taken as -1 and +1 by two-class problems", 2 },
-        { "2 1:1\n1 1:1\n", "labels 1 and 2 are taken as -1 and +1 by two-class problems", 2 },
-        { "2 1:1\n1 1:1\n3 1:1\n", "labels 1 to 3 are taken as classes 0 to 2", 3 },
-        { "2 1:1\n0 1:1\n1 1:1\n", "", 3 },
-        { "0.5 1:1\n0 1:1\n", "", 0 },
-        { "1 1:1\n", "", 1 },
+        { "1 1:1\n-1 1:1\n", 2 },
+        { "0 1:1\n1 1:1\n0 1:1\n", 2 },
+        { "2 1:1\n1 1:1\n", 2 },
+        { "2 1:1\n1 1:1\n3 1:1\n", 3 },
+        { "2 1:1\n0 1:1\n1 1:1\n", 3 },
+        { "0.5 1:1\n0 1:1\n", 0 },
+        { "1 1:1\n", 1 },
     };
     p2p_data *data;
 
     write_text("x.svm", sets[_i].text);
     data = read_data("x.svm");
-    ck_assert_str_eq(p2p_data_notice(data), sets[_i].notice);
     ck_assert_uint_eq(data->classes.count, sets[_i].classes);
     p2p_data_destroy(&data);
 }
@@ -525,7 +522,7 @@ readers_suite(void)
     tcase_add_loop_test(tc, names_that_lead_nowhere, 0, 15);
     tcase_add_loop_test(tc, samples_are_installed, 0, 8);
     tcase_add_test(tc, samples_of_a_folder_of_ones_own);
-    tcase_add_loop_test(tc, notices_of_labels, 0, 7);
+    tcase_add_loop_test(tc, classes_of_labels, 0, 7);
     tcase_add_test(tc, many_labels_are_not_classes);
     suite_add_tcase(suite, tc);
     return suite;

@@ -66,7 +66,6 @@ START_TEST(every_row_goes_to_one_node)
             ck_assert_mem_eq(a->starts, b->starts, (a->rows + 1) * sizeof *a->starts);
         }
         ck_assert_mem_eq(parts[i]->labels, read->labels, a->rows * sizeof *read->labels);
-        ck_assert_str_eq(p2p_data_notice(parts[i]), p2p_data_notice(read));
         p2p_data_destroy(&read);
         p2p_data_destroy(&parts[i]);
     }

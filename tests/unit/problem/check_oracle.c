@@ -40,7 +40,7 @@ START_TEST(bad_specs_are_named)
         { "", "problem \"\": unknown", P2P_EPARSE },
         { "logistic:lam=-1", "problem \"logistic\": lambda=-1: expected a number of at least 0", P2P_EINVAL },
         { "logistic:mu=1", "unknown option \"mu\"; allowed: lambda, intercept, weights", P2P_EPARSE },
-        { "logistic:weights=rows", "weights=rows: expected one of nodes|samples", P2P_EINVAL },
+        { "logistic:weights=rows", "weights=rows: expected one of auto|nodes|samples", P2P_EINVAL },
         { "huber:delta=0", "delta=0: expected a number of at least 0 (0 excluded)", P2P_EINVAL },
         { "svm:gamma=nan", "gamma=nan: expected a number", P2P_EINVAL },
         { "softmax:classes=1", "classes=1: expected an integer from 2 to 1000", P2P_EINVAL },
@@ -153,7 +153,7 @@ END_TEST
 START_TEST(spec_is_canonical)
 {
     p2p_data *data = make_data(signs);
-    p2p_problem *problem = open_problem("logistic:weights=nodes,lam=1/8", data);
+    p2p_problem *problem = open_problem("logistic:weights=auto,lam=1/8", data);
     const p2p_layer *layers;
     size_t count;
 
