@@ -89,6 +89,8 @@ typedef struct {
     size_t array_count;
     p2p_tolerance_state reached;
     size_t failed_sites, unconfirmed_sites; /* numbers of sites that were absent in the training */
+    const char *const *warnings;            /* about columns in which the sites differed; see p2popt-data(7) */
+    size_t warning_count;
 } p2p_model_info;
 
 /** The result and everything that it points to belong to self. */

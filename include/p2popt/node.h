@@ -246,6 +246,11 @@ typedef struct {
     int background;
     p2p_health_fn *on_health; /* also used by p2p_swarm_run */
     p2p_problem *validation;  /* held-out samples for reports with `values`; borrowed. Not used by p2p_swarm_run */
+    /**
+     * Columns of the own table whose levels or classes may leave this site with fewer than 3 rows, such as "town/label".
+     * NULL: none. The run then fails with P2P_EREFUSED if there is such a level. See p2popt-data(7).
+     */
+    const char *allow_rare;
 } p2p_node_config;
 
 /**

@@ -52,6 +52,7 @@ class Model:
         columns: names of the columns without the label. None: the training data had no names.
         label: name of the label column, or None.
         classes: the labels of a classifier, numbers or texts. None: a regression.
+        warnings: texts about columns in which the tables of the sites differed.
     """
 
     def __init__(self, handle: Any) -> None:
@@ -59,6 +60,7 @@ class Model:
         schema = self._info.schema
         named = schema.column_count > 0 and schema.columns[0].name
         self.kind, self.classes = _KINDS[self._info.kind], _classes(schema)
+        self.warnings = _texts(self._info.warnings, self._info.warning_count)
         self.label = text(schema.label.name) or None
         self.columns = [text(schema.columns[i].name) for i in range(schema.column_count)] if named else None
 

@@ -147,7 +147,6 @@ read_by_profile(p2p_data **out, p2pi_scan *s, const p2pi_profile *profile, const
 
 /* ---- the file of one site */
 
-/* The levels of a column are sent to other sites. They must not be the names of patients. */
 static p2p_status
 check_site(const p2pi_scan *s, const p2pi_shard_rule *rule)
 {
@@ -165,12 +164,6 @@ check_site(const p2pi_scan *s, const p2pi_shard_rule *rule)
     if (rule->features > 0 && p2pi_scan_is_table(s) && rule->features != p->count - 1)
         return p2p_fail(P2P_EINVAL, "has %zu columns of features: expected %zu, as in the shard rule", p->count - 1,
                         rule->features);
-    for (size_t i = 0; i < p->count; i++)
-        if (p2pi_names_rows(s, i))
-            return p2p_fail(P2P_EINVAL,
-                            "%s has %zu different texts in %zu rows, which other sites would receive: expected "
-                            "skip=COLUMN, or text=COLUMN to send them",
-                            p2pi_profile_mention(p, i).s, p->columns[i].level_count, s->rows);
     return P2P_OK;
 }
 

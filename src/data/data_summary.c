@@ -63,8 +63,9 @@ is_guessed_text(const p2pi_scan *s, size_t i)
     return p2pi_scan_levels(s, i)->count > 0 && s->table.roles.types[s->table.roles.used[i]] == P2PI_WORDS;
 }
 
-int
-p2pi_names_rows(const p2pi_scan *scan, size_t i)
+/* Returns 1 if nearly every row has its own text. */
+static int
+names_rows(const p2pi_scan *scan, size_t i)
 {
     return is_guessed_text(scan, i) && scan->rows >= FEW_ROWS &&
            10 * p2pi_scan_levels(scan, i)->count >= 9 * scan->rows;
@@ -79,7 +80,7 @@ report_categories(p2pi_guesses *out, const p2pi_scan *s)
     for (size_t i = 0; i < s->profile.count; i++) {
         const size_t levels = p2pi_scan_levels(s, i)->count;
 
-        if (p2pi_names_rows(s, i))
+        if (names_rows(s, i))
             p2pi_guess(
                 out, "%s has %zu different texts in %zu rows, and seems to name the rows; skip=COLUMN leaves it out",
                 p2pi_profile_mention(&s->profile, i).s, levels, s->rows);

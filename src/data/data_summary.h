@@ -11,7 +11,4 @@ void p2pi_scan_interpret(const p2pi_scan *scan, size_t features, p2pi_interpreta
 /** Write the summary and the notices of a data set whose schema and ranges are complete. */
 void p2pi_data_summarise(p2p_data *data, const p2pi_scan *scan);
 
-/** Returns 1 if column i of the profile was guessed to have categories, but nearly every row has another text. */
-int p2pi_names_rows(const p2pi_scan *scan, size_t i);
-
 #endif

@@ -39,8 +39,9 @@ struct p2p_data {
     int is_substitute; /* the rows stand for a file on another machine, whose classes are not known */
     p2pi_classes classes;
     p2p_schema schema;
-    size_t *site_rows; /* of the schema */
-    p2pi_sites sites;  /* only if the set has all rows of its file */
+    size_t *site_rows;                          /* of the schema */
+    p2pi_sites sites;                           /* only if the set has all rows of its file */
+    const struct p2pi_differences *differences; /* between the sites; borrowed from the node. NULL: not compared */
     p2pi_whole_set *whole;
 };
 

@@ -1,8 +1,10 @@
 libcore_la_SOURCES += \
 	%D%/classes.c %D%/classes.h \
+	%D%/codes.c %D%/codes.h \
 	%D%/data_read.c %D%/data_read.h \
 	%D%/data_summary.c %D%/data_summary.h \
 	%D%/dataset.c %D%/dataset.h \
+	%D%/differences.c %D%/differences.h \
 	%D%/feature_map.c %D%/feature_map.h \
 	%D%/feature_range.c %D%/feature_range.h \
 	%D%/guesses.c %D%/guesses.h \
@@ -12,9 +14,11 @@ libcore_la_SOURCES += \
 	%D%/profile.c %D%/profile.h \
 	%D%/profile_bytes.c %D%/profile_bytes.h \
 	%D%/profile_sum.c %D%/profile_sum.h \
+	%D%/rare_levels.c %D%/rare_levels.h \
 	%D%/records.h \
 	%D%/scan.c %D%/scan.h \
 	%D%/schemas.c %D%/schemas.h \
+	%D%/site_comparison.c %D%/site_comparison.h \
 	%D%/split.c \
 	%D%/formats/csv.c \
 	%D%/formats/csv_fields.c %D%/formats/csv_fields.h \

@@ -4,6 +4,22 @@
 #include <stdio.h>
 #include <string.h>
 
+int
+p2pi_tally_order(const void *a, const void *b)
+{
+    return strcmp(((const p2pi_tally *)a)->word, ((const p2pi_tally *)b)->word);
+}
+
+p2p_status
+p2pi_profile_set_levels(p2pi_column_profile *c, p2pi_arena *arena)
+{
+    if ((c->levels = p2pi_arena_array(arena, c->tally_count, sizeof *c->levels)) == NULL)
+        return P2P_ENOMEM;
+    for (c->level_count = 0; c->level_count < c->tally_count; c->level_count++)
+        c->levels[c->level_count] = c->tallies[c->level_count].word;
+    return P2P_OK;
+}
+
 size_t
 p2pi_profile_find(const p2pi_profile *self, const char *name, size_t place)
 {
@@ -13,6 +29,13 @@ p2pi_profile_find(const p2pi_profile *self, const char *name, size_t place)
         if (strcmp(self->columns[i].name, name) == 0)
             return i;
     return 0;
+}
+
+void
+p2pi_profile_forget_classes(p2pi_profile *self)
+{
+    self->classes.count = 0;
+    self->columns[0].tally_count = self->columns[0].level_count;
 }
 
 size_t

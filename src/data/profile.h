@@ -8,6 +8,19 @@
 #include <p2popt/schema.h>
 #include <stdint.h>
 
+/** A level or a code with fewer rows can identify a person. DataSHIELD and vantage6 have the same limit. */
+enum { P2PI_LEVEL_ROWS_MIN = 3 };
+
+/** How frequent a level or a code (codes.h) is. */
+typedef struct {
+    const char *word;
+    uint64_t rows;
+    uint64_t among; /* values of the column at the sites that have this word */
+} p2pi_tally;
+
+/** For qsort and bsearch: by strcmp of the words. */
+int p2pi_tally_order(const void *a, const void *b);
+
 /** A column without any value has no type. */
 typedef struct {
     const char *name; /* NULL: the table has no header */
@@ -15,7 +28,10 @@ typedef struct {
     const char **levels;  /* ascending by strcmp */
     uint64_t count;       /* numbers; 0 in a column of text */
     double mean, squares; /* squares: sum of (number - mean)^2 */
+    double within;        /* squares around the mean of each site */
     double low, high;
+    size_t tally_count;
+    p2pi_tally *tallies; /* ascending. In a column of text, tally k belongs to level k */
 } p2pi_column_profile;
 
 typedef struct {
@@ -41,8 +57,14 @@ p2pi_profile_add(p2pi_column_profile *c, double value)
     c->squares += from * (value - c->mean);
 }
 
+/** Make the words of the tallies the levels of a column of text. P2P_ENOMEM. */
+p2p_status p2pi_profile_set_levels(p2pi_column_profile *c, p2pi_arena *arena);
+
 /** Index of the feature column with this name, or 0. `place` is tried first. It is the result for a name NULL. */
 size_t p2pi_profile_find(const p2pi_profile *self, const char *name, size_t place);
+
+/** Remove the classes and the codes of labels that are numbers. */
+void p2pi_profile_forget_classes(p2pi_profile *self);
 
 /** Number of features of all columns. */
 size_t p2pi_profile_features(const p2pi_profile *self);

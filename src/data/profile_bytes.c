@@ -3,22 +3,28 @@
 #include "data/table/cells.h"
 #include "data/table/levels.h"
 
+#include <float.h>
 #include <math.h>
 
-enum { COLUMN_BYTES = 18 /* minimum */ };
+enum { COLUMN_BYTES = 35 /* minimum */ };
 
+/* Squares that overflow are an error only if the scaling needs them. */
 static void
 write_column(p2pi_writer *w, const p2pi_column_profile *c, p2p_scale scale)
 {
     if (c->name != NULL)
         p2pi_write_bytes(w, c->name, strlen(c->name) + 1);
-    p2pi_write_uint(w, c->level_count, 2);
-    for (size_t i = 0; i < c->level_count; i++)
-        p2pi_write_bytes(w, c->levels[i], strlen(c->levels[i]) + 1);
+    p2pi_write_uint(w, c->level_count > 0, 1);
+    p2pi_write_uint(w, c->tally_count, 2);
+    for (const p2pi_tally *t = c->tallies; t != NULL && t < c->tallies + c->tally_count; t++) {
+        p2pi_write_bytes(w, t->word, strlen(t->word) + 1);
+        p2pi_write_uint(w, t->rows, 4);
+        p2pi_write_uint(w, t->among, 4);
+    }
     p2pi_write_uint(w, c->count, 8);
     p2pi_write_double(w, c->mean);
-    if (scale == P2P_SCALE_STANDARD)
-        p2pi_write_double(w, c->squares);
+    p2pi_write_double(w, scale == P2P_SCALE_STANDARD ? c->squares : fmin(c->squares, DBL_MAX));
+    p2pi_write_double(w, fmin(c->within, DBL_MAX));
     if (scale == P2P_SCALE_RANGE) {
         p2pi_write_double(w, c->low);
         p2pi_write_double(w, c->high);
@@ -76,14 +82,22 @@ read_word(p2pi_reader *r)
 }
 
 static void
-read_levels(p2pi_reader *r, p2pi_column_profile *c, p2pi_arena *arena)
+read_tallies(p2pi_reader *r, p2pi_column_profile *c, uint64_t rows, p2pi_arena *arena)
 {
-    c->level_count = (size_t)read_count(r, 2, P2PI_LEVELS_MAX);
-    r->failed |= (c->levels = p2pi_arena_array(arena, c->level_count, sizeof *c->levels)) == NULL;
-    for (size_t i = 0; i < c->level_count && !r->failed; i++) {
-        c->levels[i] = read_word(r);
-        r->failed |= i > 0 && strcmp(c->levels[i - 1], c->levels[i]) >= 0;
+    const int is_text = (int)read_count(r, 1, 1);
+
+    c->tally_count = (size_t)read_count(r, 2, P2PI_LEVELS_MAX);
+    r->failed |= (c->tallies = p2pi_arena_array(arena, c->tally_count, sizeof *c->tallies)) == NULL;
+    for (size_t i = 0; i < c->tally_count && !r->failed; i++) {
+        p2pi_tally *t = &c->tallies[i];
+
+        t->word = read_word(r);
+        t->rows = read_count(r, 4, rows);
+        t->among = read_count(r, 4, rows);
+        r->failed |= t->rows == 0 || t->rows > t->among || (i > 0 && p2pi_tally_order(t - 1, t) >= 0);
     }
+    if (is_text && !r->failed)
+        r->failed |= p2pi_profile_set_levels(c, arena) != P2P_OK;
 }
 
 static void
@@ -91,13 +105,14 @@ read_numbers(p2pi_reader *r, p2pi_column_profile *c, uint64_t rows, p2p_scale sc
 {
     c->count = read_count(r, 8, c->level_count > 0 ? 0 : rows);
     c->mean = read_finite(r);
-    if (scale == P2P_SCALE_STANDARD)
-        c->squares = read_finite(r);
+    c->squares = read_finite(r);
+    c->within = read_finite(r);
     if (scale == P2P_SCALE_RANGE) {
         c->low = read_finite(r);
         c->high = read_finite(r);
     }
-    r->failed |= c->squares < 0 || c->low > c->high;
+    r->failed |=
+        c->squares < 0 || c->within < 0 || (c->count == 0 && c->tally_count > c->level_count) || c->low > c->high;
 }
 
 static void
@@ -127,7 +142,7 @@ p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_aren
     r.failed |= (out->columns = p2pi_arena_array(arena, out->count, sizeof *out->columns)) == NULL;
     for (size_t i = 0; i < out->count && !r.failed; i++) {
         out->columns[i].name = named ? read_word(&r) : NULL;
-        read_levels(&r, &out->columns[i], arena);
+        read_tallies(&r, &out->columns[i], out->rows, arena);
         read_numbers(&r, &out->columns[i], out->rows, i > 0 ? out->scale : P2P_SCALE_NONE);
     }
     if (!r.failed && p2pi_reader_left(&r) > 0) {

@@ -4,8 +4,9 @@
  *     rows (8), width (4), scale (1), missing (1), whether the columns have names (1)
  *     number of classes (2), the classes (8 each)
  *     number of columns (4), and for each column:
- *         its name, number of levels (2), the levels, count (8), mean (8)
- *         for a feature with scale=standard: squares (8). With scale=range: low (8), high (8)
+ *         its name, whether it has text (1), number of tallies (2), and for each tally: word, rows (4), among (4)
+ *         count (8), mean (8), squares (8), within (8)
+ *         for a feature with scale=range: low (8), high (8)
  *     held_out (8), unless it is 0
  *
  * The other members do not leave their site, and are read as 0.

@@ -92,28 +92,37 @@ add_numbers(p2pi_column_profile *a, const p2pi_column_profile *b)
     a->low = a->count > 0 ? fmin(a->low, b->low) : b->low;
     a->high = a->count > 0 ? fmax(a->high, b->high) : b->high;
     a->squares += b->squares + (double)a->count * share * apart * apart;
+    a->within += b->within;
     a->mean += share * apart;
     a->count += b->count;
 }
 
+/* Codes only serve the comparison of sites, so those beyond the limit are left out. */
 static p2p_status
-add_levels(p2pi_column_profile *a, const p2pi_column_profile *b, p2pi_arena *arena)
+add_tallies(p2pi_column_profile *a, const p2pi_column_profile *b, p2pi_arena *arena)
 {
-    const char **both = p2pi_arena_array(arena, a->level_count + b->level_count, sizeof *both);
+    const int is_text = a->level_count + b->level_count > 0;
+    p2pi_tally *both = p2pi_arena_array(arena, a->tally_count + b->tally_count, sizeof *both);
     size_t count = 0;
 
     if (both == NULL)
         return P2P_ENOMEM;
-    for (size_t i = 0, j = 0; i < a->level_count || j < b->level_count;) {
-        const int order = i == a->level_count ? 1 : j == b->level_count ? -1 : strcmp(a->levels[i], b->levels[j]);
+    for (size_t i = 0, j = 0; i < a->tally_count || j < b->tally_count; count++) {
+        const int order = i == a->tally_count   ? 1
+                          : j == b->tally_count ? -1
+                                                : p2pi_tally_order(&a->tallies[i], &b->tallies[j]);
 
-        both[count++] = order <= 0 ? a->levels[i] : b->levels[j];
+        both[count] = order <= 0 ? a->tallies[i] : b->tallies[j];
+        if (order == 0) {
+            both[count].rows += b->tallies[j].rows;
+            both[count].among += b->tallies[j].among;
+        }
         i += order <= 0;
         j += order >= 0;
     }
-    a->levels = both;
-    a->level_count = count;
-    return P2P_OK;
+    a->tallies = both;
+    a->tally_count = is_text || count < P2PI_LEVELS_MAX ? count : P2PI_LEVELS_MAX;
+    return is_text ? p2pi_profile_set_levels(a, arena) : P2P_OK;
 }
 
 static p2p_status
@@ -123,7 +132,7 @@ add_column(p2pi_profile *self, size_t i, const p2pi_column_profile *other, p2pi_
 
     if (other->count > 0)
         add_numbers(c, other);
-    if (add_levels(c, other, arena) != P2P_OK)
+    if (add_tallies(c, other, arena) != P2P_OK)
         return P2P_ENOMEM;
     if (c->level_count > P2PI_LEVELS_MAX)
         return p2p_fail(P2P_EREFUSED, "%s has %zu levels at the sites together: expected at most %d",
@@ -163,7 +172,8 @@ static const char *
 new_level(const p2pi_column_profile *sum, const p2pi_column_profile *site)
 {
     for (size_t i = 0; i < site->level_count; i++)
-        if (bsearch(&site->levels[i], sum->levels, sum->level_count, sizeof *sum->levels, by_text) == NULL)
+        if (sum->level_count == 0 ||
+            bsearch(&site->levels[i], sum->levels, sum->level_count, sizeof *sum->levels, by_text) == NULL)
             return site->levels[i];
     return NULL;
 }

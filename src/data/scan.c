@@ -41,8 +41,11 @@ stir_row(uint64_t *digest, const p2pi_record *row)
 static inline void
 add_value(p2pi_scan *self, size_t i, double value)
 {
-    if (!isnan(value) && p2pi_scan_levels(self, i)->count == 0)
-        p2pi_profile_add(&self->profile.columns[i], value);
+    if (isnan(value) || p2pi_scan_levels(self, i)->count > 0)
+        return;
+    p2pi_profile_add(&self->profile.columns[i], value);
+    if (self->codes[i].count <= P2PI_CODES_MAX)
+        p2pi_codes_add(&self->codes[i], value);
 }
 
 /* Returns the number of entries. */
@@ -96,6 +99,22 @@ p2pi_scan_read(p2pi_scan *self, p2pi_visit_row *visit, void *user)
 /* ---- after the last row */
 
 static p2p_status
+tally_levels(p2pi_scan *self, const p2pi_levels *levels, p2pi_column_profile *c)
+{
+    uint64_t values = 0;
+
+    if ((c->tallies = p2pi_arena_array(self->arena, levels->count, sizeof *c->tallies)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t k = 0; k < levels->count; k++)
+        values += levels->sorted[k].added;
+    for (size_t k = 0; k < levels->count; k++) {
+        c->tallies[c->tally_count++] = (p2pi_tally){ levels->sorted[k].word, levels->sorted[k].added, values };
+        stir(&self->digest, levels->sorted[k].number);
+    }
+    return p2pi_profile_set_levels(c, self->arena);
+}
+
+static p2p_status
 complete_column(p2pi_scan *self, size_t i)
 {
     const p2pi_levels *levels = p2pi_scan_levels(self, i);
@@ -104,13 +123,8 @@ complete_column(p2pi_scan *self, size_t i)
 
     if (table->grid.names != NULL && table->roles.used[i] != P2PI_NO_COLUMN)
         c->name = table->grid.names[table->roles.used[i]];
-    if ((c->levels = p2pi_arena_array(self->arena, levels->count, sizeof *c->levels)) == NULL)
-        return P2P_ENOMEM;
-    for (; c->level_count < levels->count; c->level_count++) {
-        c->levels[c->level_count] = levels->sorted[c->level_count].word;
-        stir(&self->digest, levels->sorted[c->level_count].number);
-    }
-    return P2P_OK;
+    c->within = c->squares;
+    return levels->count > 0 ? tally_levels(self, levels, c) : p2pi_codes_tally(&self->codes[i], c, self->arena);
 }
 
 /* Site 2 comes before site 10. */
@@ -191,6 +205,7 @@ open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
     p->missing = (p2p_missing)param->missing;
     p->count = p2pi_scan_is_table(self) ? self->table.roles.count : 1;
     p->columns = p2pi_arena_array(self->arena, p->count, sizeof *p->columns);
+    self->codes = p2pi_arena_array(self->arena, p->count, sizeof *self->codes);
     return p2pi_arena_status(self->arena);
 }
 

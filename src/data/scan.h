@@ -2,6 +2,7 @@
 #ifndef P2PI_SCAN_H
 #define P2PI_SCAN_H
 
+#include "data/codes.h"
 #include "data/origin.h"
 #include "data/profile.h"
 #include "data/table/table_rows.h"
@@ -12,7 +13,8 @@ typedef struct {
     p2pi_guesses guesses;
     p2pi_arena *arena;
     p2pi_profile profile;
-    uint64_t digest; /* of the rows and of the options that change them. It is independent of the format */
+    p2pi_codes *codes; /* of the columns of the profile */
+    uint64_t digest;   /* of the rows and of the options that change them. It is independent of the format */
     size_t rows, entries;
 
     /* one for each row */

@@ -212,7 +212,9 @@ p2pi_model_decode(p2p_model *self)
 
     take_run(self);
     if ((st = take_settings(self)) != P2P_OK || (st = take_columns(self)) != P2P_OK ||
-        (st = take_classes(self)) != P2P_OK)
+        (st = take_classes(self)) != P2P_OK ||
+        (st = take_texts(self, self->document, "warnings", &self->info.warnings, &self->info.warning_count)) !=
+            P2P_OK)
         return st;
     return has_layers(self) ? P2P_OK : take_feature_names(self);
 }

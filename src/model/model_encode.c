@@ -1,5 +1,8 @@
 #include "model/model_encode.h"
 
+#include "data/dataset.h"
+#include "data/differences.h"
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -183,6 +186,18 @@ sites_json(const p2p_training *t, const p2p_schema *schema)
 }
 
 static json_t *
+warnings_json(const p2p_data *data)
+{
+    json_t *list = json_array();
+    char text[P2PI_NOTICE_MAX];
+
+    for (size_t i = 0; data != NULL && data->differences != NULL && i < data->differences->count; i++)
+        if (p2pi_differences_explain(data->differences, i, &data->schema, text))
+            json_array_append_new(list, text_json(text));
+    return list;
+}
+
+static json_t *
 end_json(const p2p_training *t)
 {
     json_t *reached =
@@ -216,6 +231,7 @@ p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p
         failed |= json_object_update_new(all, schema_json(schema));
     }
     failed |= json_object_update_new(all, sites_json(training, schema));
+    failed |= json_object_set_new(all, "warnings", warnings_json(data));
     failed |= json_object_update_new(all, end_json(training));
     if (!failed)
         return all;

@@ -25,8 +25,9 @@ p2p_status p2pi_predictor_add(p2pi_predictor *self, size_t rows, size_t cols, co
 p2p_status p2pi_predictor_layer(p2pi_predictor *self, size_t outputs, size_t inputs, const double *w,
                                 const double *b);
 
-/** Set the classes of a problem that maps the labels of the data to 0 .. count - 1, or to -1 and +1. */
+/** Set the classes of a problem that maps the labels of the data to 0 .. count - 1. */
 void p2pi_predictor_classes(p2pi_predictor *self, const p2p_data *data, size_t count);
+/** Set two classes, which the problem maps to -1 and +1 by label * scale + shift. */
 void p2pi_predictor_signs(p2pi_predictor *self, double scale, double shift);
 
 /** Make a predictor of scaled features one of the features in the units of the file. */

@@ -96,6 +96,15 @@ write_certificates(const init_request *p, const p2p_identity *identities)
     return st;
 }
 
+static void
+print_warning(void *user, int level, size_t rank, const char *line)
+{
+    (void)user;
+    (void)rank;
+    if (level <= 1)
+        fprintf(stderr, "p2popt init: warning: %s\n", line);
+}
+
 /* Only the role of a node depends on its rank. The first and the last node cover a root and a worker. */
 static p2p_status
 check_nodes(p2p_swarm *swarm, const p2p_identity *identities)
@@ -106,6 +115,7 @@ check_nodes(p2p_swarm *swarm, const p2p_identity *identities)
 
     for (size_t i = 0; i < 2 && st == P2P_OK; i++) {
         config.rank = ranks[i];
+        config.on_log = i == 0 ? print_warning : NULL;
         config.identity = secured(swarm) ? &identities[config.rank] : NULL;
         st = p2p_node_check(&config);
     }

@@ -41,6 +41,7 @@ enum {
     OPTION_REPORT_EVERY,
     OPTION_JSON,
     OPTION_ALLOW_MISSING,
+    OPTION_ALLOW_RARE,
     OPTION_LOG,
     OPTION_LOG_LEVEL,
     OPTION_CONTROL,
@@ -54,6 +55,7 @@ enum {
 
 typedef struct {
     const char *description, *certificate, *listen, *output, *byzantine, *control, *metrics_listen, *log;
+    const char *allow_rare;
     long long rank;
     int log_level, listen_fd, report_fd, report_health, json, allow_missing;
     p2p_swarm *swarm;
@@ -265,6 +267,7 @@ static const command_option options[] = {
     { "report-every", OPTION_REPORT_EVERY, "N", "rounds between progress lines [from the description]" },
     { "json", OPTION_JSON, NULL, "print one JSON object at the end, and nothing else, on standard output" },
     ALLOW_MISSING_OPTION(OPTION_ALLOW_MISSING),
+    { "allow-rare", OPTION_ALLOW_RARE, "COLUMN[/...]", "let levels with fewer than 3 rows leave this site" },
     { "log", OPTION_LOG, "FILE", "log file instead of standard error; SIGHUP reopens it" },
     { "log-level", OPTION_LOG_LEVEL, "LEVEL", "error, warning, notice or debug [notice]" },
     { "control", OPTION_CONTROL, "FILE", "socket for p2popt status, stop and admit, for this user only" },
@@ -306,6 +309,9 @@ take_option(node_run *run, int opt)
         break;
     case OPTION_ALLOW_MISSING:
         run->allow_missing = 1;
+        break;
+    case OPTION_ALLOW_RARE:
+        run->allow_rare = optarg;
         break;
     case OPTION_LOG:
         run->log = optarg;
@@ -463,6 +469,7 @@ run_node(node_run *run)
                                .on_round = on_round,
                                .on_health = run->page.wanted || run->report_health ? on_health : NULL,
                                .user = run,
+                               .allow_rare = run->allow_rare,
                                .byzantine = run->byzantine,
                                .values = run->report_fd < 0 };
     p2p_identity identity;

@@ -41,8 +41,9 @@ p2pi_levels_add(p2pi_levels *self, const char *word, size_t *number)
         if ((copy = strdup(word)) == NULL)
             return p2pi_fail_memory("levels", strlen(word));
         memmove(self->sorted + place + 1, self->sorted + place, (self->count - place) * sizeof *self->sorted);
-        self->sorted[place] = (p2pi_level){ copy, self->count++ };
+        self->sorted[place] = (p2pi_level){ copy, self->count++, 0 };
     }
+    self->sorted[place].added++;
     *number = self->sorted[place].number;
     return P2P_OK;
 }

@@ -12,6 +12,7 @@ enum { P2PI_LEVELS_MAX = 1000 };
 typedef struct {
     char *word;
     size_t number;
+    size_t added; /* how often */
 } p2pi_level;
 
 /** Zero it first. */

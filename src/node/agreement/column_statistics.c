@@ -3,13 +3,14 @@
 #include "base/fail.h"
 #include "data/profile_bytes.h"
 #include "data/profile_sum.h"
+#include "data/site_comparison.h"
 #include "node/agreement/tree_reduce.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { SUM, RESULT, ROW_BYTES = 4 };
+enum { SUM, RESULT, DIFFERENCES, ROW_BYTES = 4 };
 static const double first_pause = 1, longest_pause = 16; /* seconds until a message is repeated */
 
 /* A checked copy of a payload. */
@@ -35,6 +36,7 @@ struct p2pi_column_statistics {
     payload saved; /* the result of the run that resumes */
     int accepted;
     size_t *rows;
+    p2pi_differences differences;
     neighbour of[];
 };
 
@@ -78,6 +80,12 @@ const size_t *
 p2pi_column_statistics_rows(const p2pi_column_statistics *self)
 {
     return self->rows;
+}
+
+const p2pi_differences *
+p2pi_column_statistics_differences(const p2pi_column_statistics *self)
+{
+    return &self->differences;
 }
 
 /* ---- messages */
@@ -171,6 +179,20 @@ message_for(const p2pi_column_statistics *self, size_t i)
     return self->accepted ? &self->result : is_parent && self->sum.arena != NULL ? &self->sum : &request;
 }
 
+/* Returns 0 if the link has not taken the message. */
+static int
+send_differences(p2pi_column_statistics *self, size_t i)
+{
+    uint8_t bytes[1 + P2PI_DIFFERENCES_MAX * P2PI_DIFFERENCE_BYTES];
+    p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
+
+    if (!self->accepted || self->differences.count == 0)
+        return 1;
+    p2pi_write_uint(&w, DIFFERENCES, 1);
+    p2pi_differences_write(&w, &self->differences);
+    return p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, bytes, (size_t)(w.at - bytes));
+}
+
 /* The pause grows, so that long messages do not pile up on a slow link. */
 void
 p2pi_column_statistics_send(p2pi_column_statistics *self)
@@ -185,7 +207,7 @@ p2pi_column_statistics_send(p2pi_column_statistics *self)
 
         if (!s->greeted || !s->welcomed ||
             (repeats && (node->now < n->sent_at + n->pause || (self->accepted && !n->waits))) ||
-            !p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len))
+            !p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len) || !send_differences(self, i))
             continue;
         *n = (neighbour){ s->number, node->now, repeats ? fmin(2 * n->pause, longest_pause) : first_pause, 0 };
     }
@@ -301,21 +323,55 @@ take_result(p2pi_column_statistics *self, const uint8_t *bytes, size_t len)
     return P2PI_NO_CHANGE;
 }
 
+static p2pi_change
+take_differences(p2pi_column_statistics *self, const uint8_t *bytes, size_t len)
+{
+    p2pi_reader r = p2pi_reader_of(bytes + 1, len - 1);
+    p2pi_differences received;
+    int changed = 0;
+
+    if (self->result.arena == NULL)
+        return P2PI_NO_CHANGE;
+    if (!p2pi_differences_read(&r, &received, self->result.profile->count, self->nodes))
+        return p2pi_because(P2PI_INVALID, "differences of columns: %zu invalid bytes", len);
+    for (size_t i = 0; i < received.count; i++)
+        changed |= p2pi_differences_add(&self->differences, received.of[i]);
+    if (changed)
+        send_again_to_all(self);
+    return changed ? P2PI_ACCEPTED : P2PI_NO_CHANGE;
+}
+
+/* The result does not show which sites have joined late. If there are any, a site may thus be compared with itself. */
+static p2p_status
+compare_site(p2pi_column_statistics *self, const p2pi_profile *own)
+{
+    const p2pi_profile *result = self->result.profile;
+    const int contained = self->rows[self->node->rank] == own->rows && p2pi_profile_may_contain(result, own);
+    uint64_t total = 0;
+
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        total += self->rows[rank];
+    if (!contained)
+        p2pi_node_log(self->node, 1,
+                      "the sums of the swarm do not contain the present rows of this node; its means and its scaling "
+                      "stay as they are");
+    return p2pi_site_compare(&self->differences, own, self->node->rank, result, contained && total == result->rows);
+}
+
 p2p_status
 p2pi_column_statistics_accept(p2pi_column_statistics *self, const p2pi_profile *own)
 {
     const p2pi_node_state *node = self->node;
     char us[16];
+    p2p_status st;
 
     snprintf(us, sizeof us, "node %u", node->rank);
     if (p2pi_profile_covers(self->result.profile, "the swarm", own, us) != P2P_OK)
         return P2P_EREFUSED;
     for (size_t rank = 0; rank < self->nodes; rank++)
         self->rows[rank] = rows_in(self->result.bytes, rank);
-    if (self->rows[node->rank] != own->rows || !p2pi_profile_may_contain(self->result.profile, own))
-        p2pi_node_log(node, 1,
-                      "the sums of the swarm do not contain the present rows of this node; its means and its scaling "
-                      "stay as they are");
+    if ((st = compare_site(self, own)) != P2P_OK)
+        return st;
     learn_rows(self, node->rank, (size_t)own->rows);
     self->rows[node->rank] = (size_t)own->rows;
     self->accepted = 1;
@@ -329,6 +385,8 @@ p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi_node_messag
 {
     const size_t len = message->header.payload;
 
+    if (len > 0 && message->payload[0] == DIFFERENCES)
+        return take_differences(self, message->payload, len);
     if (len > 0 &&
         (len <= offset_of(self->nodes) || len > P2PI_COLUMN_STATISTICS_BYTES || message->payload[0] > RESULT))
         return p2pi_because(P2PI_INVALID, "sums of columns: %zu bytes of an unknown form", len);

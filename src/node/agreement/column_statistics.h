@@ -5,15 +5,20 @@
  * neighbours, which check that it equals their own. A node that restarts or joins late gets the result in the same
  * way. The result never changes during a run.
  *
+ * Each site then compares its own profile with the result. The differences that it finds are flooded. They travel ahead
+ * of the start values, so all nodes have the same list before the first round.
+ *
  * A COLUMNS message without payload is a request for the result. The other messages are:
  *
  *     0: a sum, 1: the result (1 byte); the rows of each node, or 0 (4 bytes each); a profile (data/profile_bytes.h)
+ *     2 (1 byte); all differences that the sender knows (data/differences.h). This message follows each result
  *
  * No node can verify the sums of another one. A swarm that tolerates Byzantine nodes therefore pools only on request.
  */
 #ifndef P2PI_COLUMN_STATISTICS_H
 #define P2PI_COLUMN_STATISTICS_H
 
+#include "data/differences.h"
 #include "data/profile.h"
 #include "node/core/outbox.h"
 
@@ -45,10 +50,13 @@ void p2pi_column_statistics_send(p2pi_column_statistics *self);
 /** The profile of all sites, or NULL if it is not known yet. */
 const p2pi_profile *p2pi_column_statistics_result(const p2pi_column_statistics *self);
 
-/** Check the result against the profile of this node. The node then passes it on. P2P_EREFUSED. */
+/** Check the result against the profile of this node. The node then passes it on, with its differences. P2P_EREFUSED. */
 p2p_status p2pi_column_statistics_accept(p2pi_column_statistics *self, const p2pi_profile *own);
 
 /** The number of rows of each node. An entry is 0 until its node joins. */
 const size_t *p2pi_column_statistics_rows(const p2pi_column_statistics *self);
+
+/** The differences of all sites so far. A site that joins late can add to them. */
+const p2pi_differences *p2pi_column_statistics_differences(const p2pi_column_statistics *self);
 
 #endif

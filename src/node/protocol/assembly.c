@@ -97,7 +97,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
     if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK ||
         (st = p2pi_swarm_tolerance(config->swarm, &self->node.tolerated)) != P2P_OK ||
         (st = p2pi_shortage_init(&self->shortage, &self->node)) != P2P_OK ||
-        (st = take_filter(self, config)) != P2P_OK || (st = p2pi_loading_begin(self, config->problem)) != P2P_OK ||
+        (st = take_filter(self, config)) != P2P_OK || (st = p2pi_loading_begin(self, config)) != P2P_OK ||
         (st = p2pi_fingerprint_take(&settings, &self->node, self->given.problem, self->given.data, 0)) != P2P_OK)
         return st;
     return make_components(self, config, &settings);

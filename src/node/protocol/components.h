@@ -23,7 +23,7 @@
 
 #include "attack/byzantine.h"
 #include "attack/hostile_link.h"
-#include "data/scan.h"
+#include "data/rare_levels.h"
 #include "node/agreement/column_statistics.h"
 #include "node/agreement/means.h"
 #include "node/agreement/model_transfer.h"
@@ -101,10 +101,12 @@ struct p2pi_machine {
 
     struct { /* assembly.c, loading.c */
         p2p_problem *problem, *own_problem;
-        p2p_data *data;     /* of own_problem */
-        p2pi_scan *scan;    /* instead of the problem and its data, until the columns are pooled */
-        int is_unreadable;  /* the second pass over the table has failed */
-        p2p_data *held_out; /* rows of the own file for validation; NULL: none */
+        p2p_data *data;           /* of own_problem */
+        p2pi_scan *scan;          /* instead of the problem and its data, until the columns are pooled */
+        int is_unreadable;        /* the second pass over the table has failed */
+        p2pi_rare_level *rare;    /* forbids the pooling; NULL: none */
+        p2pi_differences *logged; /* NULL until the columns are pooled */
+        p2p_data *held_out;       /* rows of the own file for validation; NULL: none */
         p2p_problem *validation, *own_validation;
         size_t threads;
         uint64_t run_id;           /* identifies the run in checkpoints */

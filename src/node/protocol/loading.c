@@ -1,12 +1,16 @@
 #include "node/protocol/loading.h"
 
+#include "base/fail.h"
 #include "base/text.h"
 #include "data/data_read.h"
 #include "data/data_summary.h"
 #include "problem/problems.h"
 
+#include <math.h>
 #include <string.h>
-#include <strings.h>
+
+/* Seconds for which a site with a rare level waits for neighbours, only to send them the reason of its end. */
+static const double farewell = 10;
 
 int
 p2pi_loading_attacks(const p2pi_machine *self)
@@ -57,8 +61,27 @@ make_problem(p2pi_machine *self)
     return st == P2P_OK ? use_problem(self, self->given.own_problem) : p2pi_swarm_blame(node->swarm, "problem", st);
 }
 
+/* Only the log of this site has the level. */
 static p2p_status
-read_data(p2pi_machine *self)
+find_rare_level(p2pi_machine *self, const char *allowed)
+{
+    p2pi_rare_level rare;
+
+    p2pi_rare_level_find(&rare, self->given.scan, allowed);
+    if (rare.column.s[0] == '\0')
+        return P2P_OK;
+    if ((self->given.rare = p2pi_arena_take(self->node.arena, sizeof rare)) == NULL)
+        return P2P_ENOMEM;
+    *self->given.rare = rare;
+    p2pi_node_log(&self->node, 1,
+                  "the level \"%.40s\" of column %s has fewer than %d rows: the node will not train with this file "
+                  "without --allow-rare %s",
+                  rare.level, rare.column.s, P2PI_LEVEL_ROWS_MIN, rare.column.s);
+    return P2P_OK;
+}
+
+static p2p_status
+read_data(p2pi_machine *self, const char *allow_rare)
 {
     const p2pi_node_state *node = &self->node;
     const p2pi_description *v = node->values;
@@ -72,15 +95,18 @@ read_data(p2pi_machine *self)
     if (!p2pi_shard_pools(&rule, node->tolerated) || problem == NULL ||
         (problem->traits & (P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE)) != P2PI_PROBLEM_DATA)
         return p2pi_data_read(&self->given.data, &self->given.held_out, v->data.s, &shard);
-    if ((st = p2pi_site_scan(&self->given.scan, v->data.s, &rule)) == P2P_OK && problem->accuracy == NULL)
-        self->given.scan->profile.classes.count = 0; /* the labels of a regression must not leave the site */
-    return st;
+    if ((st = p2pi_site_scan(&self->given.scan, v->data.s, &rule)) != P2P_OK)
+        return st;
+    if (problem->accuracy == NULL) /* the labels of a regression must not leave the site */
+        p2pi_profile_forget_classes(&self->given.scan->profile);
+    return find_rare_level(self, allow_rare);
 }
 
 p2p_status
-p2pi_loading_begin(p2pi_machine *self, p2p_problem *problem)
+p2pi_loading_begin(p2pi_machine *self, const p2p_node_config *config)
 {
     p2pi_node_state *node = &self->node;
+    p2p_problem *problem = config->problem;
     const int reads = problem == NULL && node->values->data.s[0] != '\0';
     p2p_status st;
 
@@ -92,7 +118,7 @@ p2pi_loading_begin(p2pi_machine *self, p2p_problem *problem)
     if (!reads && strcmp(node->values->shard.s, "contiguous") != 0)
         return p2pi_swarm_blame(node->swarm, "shard",
                                 p2p_fail(P2P_EINVAL, "shard %s: needs data", node->values->shard.s));
-    if (reads && (st = read_data(self)) != P2P_OK)
+    if (reads && (st = read_data(self, config->allow_rare)) != P2P_OK)
         return p2pi_swarm_blame(node->swarm, "data", st);
     return self->given.scan == NULL ? make_problem(self) : P2P_OK;
 }
@@ -139,22 +165,28 @@ p2pi_loading_report(const p2pi_machine *self)
 
 /* ---- pooled columns */
 
-/* A site cannot see the files of the others, so it is shown all classes, and levels that may be misspelt. */
+/* A site cannot see the files of the others, so it is shown all classes. */
 static void
-log_levels(const p2pi_node_state *node, const p2p_column *column, int is_label)
+log_classes(const p2pi_node_state *node, const p2p_column *label)
 {
-    const char *const *levels = column->levels;
     char all[400] = "";
 
-    for (size_t i = 0; i < column->level_count; i++) {
-        p2pi_text_append(all, sizeof all, "%s\"%s\"", i > 0 ? ", " : "", levels[i]);
-        for (size_t j = 0; j < i; j++)
-            if (strcasecmp(levels[i], levels[j]) == 0)
-                p2pi_node_log(node, 1, "\"%s\" and \"%s\" differ only in case, and count as two %s", levels[j],
-                              levels[i], is_label ? "classes" : "levels");
-    }
-    if (is_label && column->level_count > 0)
-        p2pi_node_log(node, 2, "the sites have %zu classes: %s", column->level_count, all);
+    for (size_t i = 0; i < label->level_count; i++)
+        p2pi_text_append(all, sizeof all, "%s\"%s\"", i > 0 ? ", " : "", label->levels[i]);
+    if (label->level_count > 0)
+        p2pi_node_log(node, 2, "the sites have %zu classes: %s", label->level_count, all);
+}
+
+static void
+log_differences(p2pi_machine *self)
+{
+    const p2pi_differences *all = p2pi_column_statistics_differences(self->column_statistics);
+    char text[P2PI_NOTICE_MAX];
+
+    for (size_t i = 0; i < all->count; i++)
+        if (p2pi_differences_add(self->given.logged, all->of[i]) &&
+            p2pi_differences_explain(all, i, &self->given.data->schema, text))
+            p2pi_node_log(&self->node, 1, "%s", text);
 }
 
 static p2p_status
@@ -176,19 +208,32 @@ read_pooled(p2pi_machine *self, const p2pi_profile *pooled)
         return st;
     }
     data = self->given.data;
-    p2pi_node_log(node, 2, "the sites agree on their columns: %zu features, %zu rows in all", data->schema.features,
-                  (size_t)pooled->rows);
-    log_levels(node, &data->schema.label, 1);
-    for (size_t i = 0; i < data->schema.column_count; i++)
-        log_levels(node, &data->schema.columns[i], 0);
+    p2pi_node_log(node, 2, "the sites have pooled their columns: %zu features, %zu rows in all",
+                  data->schema.features, (size_t)pooled->rows);
+    log_classes(node, &data->schema.label);
     if (pooled->count > 1 && pooled->columns[0].name == NULL)
         p2pi_node_log(node, 2, "the tables have no header, so the order of their columns is not checked");
     data->schema.site_count = p2p_swarm_size(node->swarm);
     data->schema.site_rows = p2pi_column_statistics_rows(self->column_statistics);
+    data->differences = p2pi_column_statistics_differences(self->column_statistics);
     p2pi_scan_destroy(&self->given.scan);
+    if ((self->given.logged = p2pi_arena_take(node->arena, sizeof *self->given.logged)) == NULL)
+        return P2P_ENOMEM;
+    log_differences(self);
     if ((st = make_problem(self)) == P2P_OK)
         report_problem(self);
     return st;
+}
+
+static p2p_status
+refuse_pooling(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double patience = fmin(farewell, node->values->connect_timeout / 2);
+
+    if (!p2pi_handshake_complete(self->handshake) && node->now - self->clock.started < patience)
+        return P2P_OK;
+    return p2pi_fail_context(p2pi_rare_level_refuse(self->given.rare), "node %u", node->rank);
 }
 
 /* The sums are added after all handshakes, so that the reason of a refusal reaches every neighbour. */
@@ -200,11 +245,15 @@ p2pi_loading_advance(p2pi_machine *self)
 
     if (self->column_statistics == NULL || self->node.phase == P2PI_ENDED)
         return P2P_OK;
+    if (self->given.rare != NULL)
+        return refuse_pooling(self);
     if (scan != NULL && p2pi_handshake_complete(self->handshake) &&
         (st = p2pi_column_statistics_add(self->column_statistics, &scan->profile)) != P2P_OK)
         return st;
     if (scan != NULL && p2pi_column_statistics_result(self->column_statistics) != NULL)
         return read_pooled(self, p2pi_column_statistics_result(self->column_statistics));
     p2pi_column_statistics_send(self->column_statistics);
+    if (self->given.logged != NULL)
+        log_differences(self);
     return P2P_OK;
 }

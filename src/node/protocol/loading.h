@@ -7,13 +7,13 @@
 /** The link of such a site is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
 
-/** Set given.problem, or else given.scan if the columns must be pooled. problem: of the program, or NULL. */
-p2p_status p2pi_loading_begin(p2pi_machine *self, p2p_problem *problem);
+/** Set given.problem, or else given.scan if the columns must be pooled. */
+p2p_status p2pi_loading_begin(p2pi_machine *self, const p2p_node_config *config);
 
 /** Log the interpretation of a table, its positive class, and unequal weights of its rows. */
 void p2pi_loading_report(const p2pi_machine *self);
 
-/** Continue the pooling, and make the problem when the result is known. */
+/** Continue the pooling, and make the problem when the result is known. Log new differences of the sites. */
 p2p_status p2pi_loading_advance(p2pi_machine *self);
 
 /** Returns 1 if the node is Byzantine by wrong labels. */
