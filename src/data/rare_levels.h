@@ -3,6 +3,7 @@
 #define P2PI_RARE_LEVELS_H
 
 #include "data/scan.h"
+#include "data/table/cells.h"
 
 typedef struct {
     p2pi_title column;     /* as the list of allowed columns names it; "": no level is rare */

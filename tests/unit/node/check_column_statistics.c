@@ -1,4 +1,6 @@
 /* Three sites with raw tables reach the model of the pooled table, or name the difference of their columns. */
+#include "data/dataset.h"
+#include "data/differences.h"
 #include "post_office.h"
 #include "swarm/description.h"
 #include "swarms.h"
@@ -9,7 +11,7 @@
 
 #define COUNT(array) ((int)(sizeof array / sizeof *array))
 #define OPTIONS "label=kind,missing=mean,scale="
-#define PROBLEM "softmax:lambda=0.5,weights=samples"
+#define PROBLEM "softmax:lambda=0.5,intercept=no"
 
 /* Only site 1 has Bonn and fir, and it has no dose. Site 2 has no town. The times have a large mean. */
 static const char *const tables[] = {
@@ -44,6 +46,7 @@ describe_sites(const char *topology, const char *scale)
     ck_ok(office_open(&office, swarms[0]));
     office.on_log = config_of(swarms[0], &said).on_log;
     office.user = &said;
+    office.allow_rare = "label/kind/town/3";
     said.log[0] = '\0';
     meddle = NULL;
 }
@@ -172,17 +175,23 @@ START_TEST(a_site_restarts)
 END_TEST
 
 static void
-run_with_late_site(const char *table)
+start_site_late(void)
 {
-    describe_sites("topology=path", "standard");
     for (int i = 0; i < 2; i++) {
         swarms[i]->layout->vacant[2] = 1;
         swarms[i]->layout->parent[2] = P2PI_CUT_OFF;
     }
-    write_text("2.csv", table);
     start(0, 1);
     run_to(20);
     start(2, 2);
+}
+
+static void
+run_with_late_site(const char *table)
+{
+    describe_sites("topology=path", "standard");
+    write_text("2.csv", table);
+    start_site_late();
     run_to(UINT32_MAX);
 }
 
@@ -241,11 +250,64 @@ START_TEST(a_missing_site_ends_the_wait_for_its_columns)
 }
 END_TEST
 
-START_TEST(names_of_rows_stay_at_their_site)
+static int
+forbid_level(message *l)
+{
+    for (size_t at = 0; at + 4 <= l->packet->len; at++)
+        ck_assert(memcmp(l->packet->bytes + at, "Kiel", 4) != 0);
+    return 1;
+}
+
+START_TEST(a_rare_level_stays_at_its_site)
+{
+    static const char *const files[] = { "0.csv", "1.csv", "2.csv" };
+
+    describe_sites("topology=path", "range");
+    write_text(files[_i], "kind,town,time,dose\noak,Kiel,1,2\noak,Kiel,1,2\n");
+    meddle = forbid_level;
+    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
+        office.allow_rare = rank == (uint32_t)_i ? "kind" : "kind/town";
+        start(rank, rank);
+    }
+    run_to(UINT32_MAX);
+    ck_assert_double_lt(office.now, 2);
+    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
+        check_failure(rank, "column \"town\" has a level with fewer than 3 rows");
+        ck_assert_ptr_null(strstr(p2pi_machine_look(office.machine[rank]).message, "Kiel"));
+    }
+}
+END_TEST
+
+START_TEST(a_site_with_a_rare_level_does_not_wait_long)
 {
     describe_sites("topology=path", "range");
-    write_text("0.csv", "kind,name\n1,a\n1,b\n1,c\n1,d\n1,e\n1,f\n1,g\n1,h\n1,i\n1,j\n");
-    ck_fails(office_start(&office, 0), P2P_EINVAL, "10 different texts in 10 rows, which other sites would receive");
+    office.allow_rare = NULL;
+    start(0, 0);
+    run_to(UINT32_MAX);
+    ck_assert_double_lt(office.now, 11);
+    check_failure(0, "--allow-rare \"kind\"");
+}
+END_TEST
+
+/* The site at the end of the path starts with the others, or joins them late. */
+START_TEST(all_sites_learn_of_other_units)
+{
+    describe_sites("topology=path", "standard");
+    write_text("0.csv", "kind,dose\noak,1.5\nash,2\noak,3\nash,2.5\n");
+    write_text("1.csv", "kind,dose\noak,2.5\nash,1\noak,3\nash,2.2\n");
+    write_text("2.csv", "kind,dose\noak,21.5\nash,22\noak,23\nash,22.5\n");
+    if (_i == 0)
+        start(0, 2);
+    else
+        start_site_late();
+    run_to(_i == 0 ? 1 : 100);
+    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
+        const p2pi_differences *found = p2pi_machine_data(office.machine[rank])->differences;
+
+        ck_assert_uint_gt(found->count, 0);
+        ck_assert(found->of[0].column == 1 && found->of[0].kind == P2PI_DIFFERS_UNITS && found->of[0].rank == 2);
+    }
+    ck_log(&said, "column \"dose\": node 2 has numbers of another size");
 }
 END_TEST
 
@@ -321,7 +383,9 @@ column_statistics_suite(void)
     tcase_add_test(tc, a_late_site_cannot_add_a_level);
     tcase_add_loop_test(tc, all_sites_learn_a_difference, 0, COUNT(different));
     tcase_add_test(tc, a_missing_site_ends_the_wait_for_its_columns);
-    tcase_add_test(tc, names_of_rows_stay_at_their_site);
+    tcase_add_loop_test(tc, a_rare_level_stays_at_its_site, 0, OFFICE_NODES);
+    tcase_add_test(tc, a_site_with_a_rare_level_does_not_wait_long);
+    tcase_add_loop_test(tc, all_sites_learn_of_other_units, 0, 2);
     tcase_add_test(tc, sites_with_different_results_do_not_start);
     tcase_add_loop_test(tc, any_wrong_byte_is_survived, 0, 2);
     suite_add_tcase(suite, tc);

@@ -1,0 +1,102 @@
+#!/bin/sh
+# Sites whose tables disagree, have unequal sizes, or identify people.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+# table SITE ROWS [AWK]: the statements may change the cells of row j.
+table() {
+    mkdir -p $1 && awk -v site=$1 -v rows=$2 'BEGIN {
+        print "patient,sex,glucose,ill"
+        for (j = 0; j < rows; j++) {
+            patient = "P" site "-" int(j / 2)
+            sex = j % 2 ? "female" : "male"
+            glucose = 4 + (7 * j + 3 * site) % 31 / 10
+            ill = glucose + j % 5 / 2 + site / 2 > 7 ? "yes" : "no"
+            '"$3"'
+            print patient "," sex "," glucose "," ill
+        }
+    }' >$1/mine.csv
+}
+tables() { table 0 40 && table 1 40 "$1" && table 2 40; }
+
+# swarm PROBLEM [OPTION]...: run three nodes with these options, until $ends has their statuses.
+swarm() {
+    rm -rf s ?/out
+    "$P2POPT" init --nodes 3 --output s --security none --shard own --rounds 200 --tolerance 1e-16 --problem "$1" \
+        --data "csv:label=ill,missing=mean,scale=standard,${columns:-skip=patient}:mine.csv" >hints || return 1
+    shift
+    sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
+    pids= ends=
+    for i in 0 1 2; do
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out "$@") >$i.out 2>$i.err &
+        pids="$pids $!"
+        started="$started $!"
+    done
+    for pid in $pids; do
+        ends "$pid" 60
+        ends="$ends$status"
+    done
+}
+all_said() { said 0.err "$@" && said 1.err "$@" && said 2.err "$@"; }
+
+warns() { # AWK WARNING
+    tables "$1" && swarm logistic && is "$ends" 000 statuses && all_said "warning: $2" &&
+        cmp 0/out/model.json 1/out/model.json && cmp 0/out/model.json 2/out/model.json &&
+        json warnings <0/out/model.json | tr -d '\\' >kept && said kept "$2" &&
+        "$P2POPT" predict --model 0/out/model.json 0/mine.csv >/dev/null 2>err && said err "see warnings"
+}
+check "all sites and the model name a column with other spellings" \
+    warns 'sex = j % 2 ? "F" : "M"' 'column "sex": node 1 has other levels or codes'
+check "and one with other units" warns 'glucose *= 18' 'column "glucose": node 1 has numbers of another size'
+check "and one that a site has not measured" warns 'glucose = ""' 'column "glucose": node 1 has few or no values'
+
+names() {
+    tables && columns=$1 && swarm logistic
+    columns=
+    is "$ends" 111 statuses && all_said 'column "patient" has a level with fewer than 3 rows' '--allow-rare "patient"' &&
+        said 2.err '"P2-0"' && ! grep P2- 0.err 0.out 1.err 1.out && ! ls ?/out/model.json
+}
+check "names with two visits stay at their site" names header=yes
+check "the description cannot allow them" names text=patient
+rare_level() {
+    tables 'if (j == 0) sex = "diverse"' && swarm logistic && is "$ends" 111 statuses &&
+        all_said 'node 1: column "sex" has a level' && ! grep diverse 0.err 2.err &&
+        swarm logistic --allow-rare sex && is "$ends" 000 statuses && said 0/out/model.json sex=diverse
+}
+check "one rare level ends all sites, unless its operator allows it" rare_level
+
+# has MODEL GLUCOSE INTERCEPT, to 1e-6. sites/unequal.py computes the numbers with scikit-learn.
+has() {
+    echo $(json coefficients <$1 | json glucose) $2 $(json intercept <$1) $3 |
+        awk '{ print; exit NF != 4 || ($1 - $2) ^ 2 > 1e-12 || ($3 - $4) ^ 2 > 1e-12 }'
+}
+glucose=1.876001862 intercept=10.970348508
+unequal() {
+    table 0 300 && table 1 200 && table 2 25 && swarm logistic:lambda=0.01 && is "$ends" 000 statuses &&
+        has 2/out/model.json $glucose -$intercept && all_said 'the positive class is "yes"' &&
+        is "$(json warnings <0/out/model.json)" "[]" warnings
+}
+check "by default, each row has the same weight, and there is an intercept" unequal
+one_file() {
+    { echo site,patient,sex,glucose,ill && for i in 0 1 2; do sed "1d; s/^/$i,/" $i/mine.csv; done; } >all.csv
+    "$P2POPT" "$@" --problem logistic:lambda=0.01 --shard column:site \
+        --data csv:label=ill,skip=patient,scale=standard:all.csv 2>err &&
+        has one/model.json $glucose -$intercept && said err 'the positive class is "yes"' && rm -r one
+}
+check "run has the same defaults" one_file run --transport sim --tolerance 1e-16 --output one
+mkdir one
+check "solve has the same defaults" one_file solve --output one/model.json
+positive() {
+    swarm logistic:lambda=0.01,positive=no && has 0/out/model.json -$glucose $intercept &&
+        all_said 'the positive class is "no"' && is "$(json classes <0/out/model.json)" '["yes","no"]' classes
+}
+check "an option chooses the positive class" positive
+predicts() { # POSITIVE
+    "$P2POPT" solve --problem logistic:positive=$1 --data csv:label=ill,skip=patient:0/mine.csv --output m.json >&2 &&
+        "$P2POPT" predict --model m.json --json 0/mine.csv >p.json && json predictions <p.json && json accuracy <p.json
+}
+numbers() {
+    table 0 40 'ill = ill == "yes" ? 1 : 2' && predicts 1 >first && predicts 2 >second && cmp first second &&
+        ! predicts 0 2>err && said err 'positive=0: expected the class "1" or "2"'
+}
+check "the predictions do not depend on it" numbers
+plan

@@ -1,0 +1,192 @@
+/* Sites notice other spellings, codes and units, and ignore the ordinary differences of populations. */
+#include "data/profile_sum.h"
+#include "data/rare_levels.h"
+#include "data/site_comparison.h"
+#include "folder.h"
+#include "support.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+#include <stdio.h>
+
+#define COUNT(array) ((int)(sizeof array / sizeof *array))
+
+enum { SITES = 4, ROWS = 60 };
+enum { FEATURE, LABEL };
+
+/* A column is a list of cells that repeats, or "normal MEAN SD", or "skewed MEDIAN SIGMA". */
+static void
+write_cell(FILE *out, const char *column, size_t row, p2p_random *random)
+{
+    double centre, spread, z;
+
+    p2p_random_normal(random, 1, &z);
+    if (sscanf(column, "normal %lf %lf", &centre, &spread) == 2)
+        fprintf(out, "%g", centre + spread * z);
+    else if (sscanf(column, "skewed %lf %lf", &centre, &spread) == 2)
+        fprintf(out, "%g", centre * exp(spread * z));
+    else {
+        const char *cell = column;
+
+        while (row-- > 0)
+            cell = strchr(cell, '/') != NULL ? strchr(cell, '/') + 1 : column;
+        fprintf(out, "%.*s", (int)strcspn(cell, "/"), cell);
+    }
+}
+
+static p2pi_scan *
+scan_site(const char *column, uint32_t rank, int is_label)
+{
+    p2p_random random = p2p_random_open(1, rank, 0, P2P_STREAM_DATA);
+    FILE *out = fopen("site.csv", "w");
+    p2pi_scan *scan;
+
+    fputs("y,x\n", out);
+    for (size_t j = 0; j < ROWS; j++) {
+        fprintf(out, "%zu,", j % 2);
+        write_cell(out, column, j, &random);
+        fputc('\n', out);
+    }
+    fclose(out);
+    ck_ok(p2pi_scan_new(&scan, is_label ? "csv:label=x:site.csv" : "csv:label=y,missing=mean:site.csv", "", NULL));
+    return scan;
+}
+
+static const struct {
+    const char *columns[SITES], *warning; /* the only warning begins with this text; "": there is none */
+    int is_label;
+} swarms[] = {
+    { { "female/male", "F/M", "female/male" }, "node 1 has other levels", FEATURE },
+    { { "female/male", "w/male", "female/male" }, "node 1 has other levels", FEATURE },
+    { { "female/male", "F", "female/male" }, "node 1 has other levels", FEATURE },
+    { { "no/yes", "no/yes", "no/ja" }, "node 2 has other levels", LABEL },
+    { { "0/1/2", "0/1/2", "1/2/3" }, "node 2 has other levels", LABEL },
+    { { "0/0/1", "1/1/2", "0/0/1" }, "node 1 has other levels", FEATURE },
+    { { "0/1", "-1/1", "0/1" }, "node 1 has other levels", FEATURE },
+    { { "no/Type A", "no/Type A", "no/type_a" }, "node 2 has a level that differs", FEATURE },
+    { { "normal 5.8 1", "normal 104 18", "normal 5.8 1" }, "node 1 has numbers of another size", FEATURE },
+    { { "normal 104 18", "normal 104 18", "normal 5.8 1" }, "node 2 has numbers of another size", LABEL },
+    { { "normal 75 14", "normal 165 31", "normal 75 14" }, "node 1 has numbers of another size", FEATURE },
+    { { "normal 37 0.5", "normal 98.6 0.9", "normal 37 0.5" }, "node 1 has numbers of another size", FEATURE },
+    { { "skewed 5 1", "skewed 0.5 1", "skewed 5 1" }, "node 1 has numbers of another size", FEATURE },
+    { { "normal 0 1", "normal 0 100", "normal 0 1" }, "node 1 has numbers of another size", FEATURE },
+    { { "normal 6 1", "5.5/6.5/7/4.5/-999", "normal 6 1" }, "node 1 has numbers of another size", FEATURE },
+    { { "normal 170 9", "normal 1.7 0.09", "normal 170 9", "normal 1.7 0.09" }, "the sites have numbers", FEATURE },
+    { { "normal 6 1", "", "normal 6 1" }, "node 1 has few or no values", FEATURE },
+    { { "a/b", "a/b", "" }, "node 2 has few or no values", FEATURE },
+    { { "normal 6 1", "0", "normal 6 1" }, "node 1 has the same value", FEATURE },
+    { { "normal 6 1", "6.1", "normal 6 1" }, "node 1 has the same value", FEATURE },
+    { { "no/yes", "no", "no/yes" }, "node 1 has the same value", FEATURE },
+
+    { { "normal 45 12", "normal 72 8", "normal 58 16" }, "", FEATURE },
+    { { "skewed 3 0.8", "skewed 8 0.9", "skewed 4 0.7" }, "", FEATURE },
+    { { "normal 0.01 1", "normal 0.5 1.5", "normal -0.4 0.8" }, "", FEATURE },
+    { { "no/yes/former", "no/former", "no/yes" }, "", FEATURE },
+    { { "A+/A-/1-2/12", "A+/A-/1-2/12/B", "A+/A-/1-2/12" }, "", FEATURE },
+    { { "no/no/no/no/no/yes", "yes/yes/yes/no", "no/yes" }, "", LABEL },
+    { { "0/0/0/0/0/0/0/0/0/0/0/0/0/0/1", "0", "0/0/0/0/0/0/0/0/0/0/0/0/1" }, "", FEATURE },
+    { { "0/1", "0/1/2/3", "0/1/2" }, "", FEATURE },
+    { { "Ulm", "Bonn", "Hof" }, "", FEATURE },
+    { { "1", "2", "3" }, "", FEATURE },
+    { { "7.5", "7.5", "7.5" }, "", FEATURE },
+    { { "normal 6 1", "5.5//6.5/", "normal 6 1" }, "", FEATURE },
+};
+
+START_TEST(differences_of_sites)
+{
+    p2pi_scan *all = scan_site(swarms[_i].columns[0], 0, swarms[_i].is_label), *sites[SITES] = { NULL };
+    p2pi_differences found = { 0 };
+    char text[P2PI_NOTICE_MAX], warnings[2000] = "";
+    size_t count = 0;
+    p2p_schema schema;
+
+    for (uint32_t i = 0; i < SITES && swarms[_i].columns[i] != NULL; i++) {
+        sites[i] = scan_site(swarms[_i].columns[i], i, swarms[_i].is_label);
+        if (i > 0)
+            ck_ok(p2pi_profile_sum(&all->profile, "a", &sites[i]->profile, "b", all->arena));
+    }
+    for (uint32_t i = 0; i < SITES && sites[i] != NULL; i++)
+        ck_ok(p2pi_site_compare(&found, &sites[i]->profile, i, &all->profile, 1));
+    ck_ok(p2pi_profile_schema(&all->profile, all->arena, &schema));
+    for (size_t i = 0; i < found.count; i++)
+        if (p2pi_differences_explain(&found, i, &schema, text)) {
+            strcat(warnings, text);
+            count++;
+        }
+    ck_assert_msg(count == (swarms[_i].warning[0] != '\0') && strstr(warnings, swarms[_i].warning) != NULL &&
+                      (count == 0 || strstr(warnings, "column \"x\": ") == warnings),
+                  "%s: \"%s\"", swarms[_i].columns[1], warnings);
+    for (size_t i = 0; i < SITES; i++)
+        p2pi_scan_destroy(&sites[i]);
+    p2pi_scan_destroy(&all);
+}
+END_TEST
+
+START_TEST(a_full_list_does_not_depend_on_the_order)
+{
+    p2pi_differences up = { 0 }, down = { 0 };
+
+    for (uint32_t i = 0; i < 300; i++) {
+        p2pi_differences_add(&up, (p2pi_difference){ i, 0, 1 });
+        p2pi_differences_add(&down, (p2pi_difference){ 299 - i, 0, 1 });
+    }
+    ck_assert_mem_eq(&up, &down, sizeof up);
+    ck_assert(!p2pi_differences_add(&up, (p2pi_difference){ 7, 0, 1 }));
+}
+END_TEST
+
+static const struct {
+    const char *path, *text, *allowed, *column, *level;
+} rare[] = {
+    { "csv:label=y:f", "y,x\n0,a\n0,a\n0,a\n", NULL, "", "" },
+    { "csv:label=y:f", "y,x\n0,a\n0,a\n0,a\n0,b\n0,b\n", "y", "\"x\"", "b" },
+    { "csv:label=y:f", "y,x\n0,a\n0,a\n0,a\n0,b\n0,b\n", "z/x", "", "" },
+    { "csv:label=y:f", "y,x\n0,a\n0,a\n0,a\n0,b\n0,b\n", "2", "", "" },
+    { "csv:label=y,text=x:f", "y,x\n0,71\n0,72\n0,73\n", NULL, "\"x\"", "71" },
+    { "csv:label=y,missing=drop:f", "y,x,z\n0,a,1\n0,a,\n0,a,1\n0,b,1\n", NULL, "\"x\"", "a" },
+    { "csv:label=y:f", "y,x\nno,1\nno,1\nno,2\nyes,1\n", NULL, "\"y\"", "yes" },
+    { "csv:label=y:f", "y,x\n0,1\n0,1\n0,2\n1,1\n", NULL, "\"y\"", "1" },
+    { "libsvm:f", "1 1:1\n", NULL, "label", "1" },
+    { "libsvm:f", "1 1:1\n", "label", "", "" },
+};
+
+START_TEST(rare_levels)
+{
+    p2pi_rare_level found;
+    p2pi_scan *scan;
+
+    write_text("f", rare[_i].text);
+    ck_ok(p2pi_scan_new(&scan, rare[_i].path, "", NULL));
+    p2pi_rare_level_find(&found, scan, rare[_i].allowed);
+    ck_assert_str_eq(found.column.s, rare[_i].column);
+    ck_assert_str_eq(found.level, rare[_i].level);
+    p2pi_scan_destroy(&scan);
+}
+END_TEST
+
+START_TEST(rare_codes_have_no_tally)
+{
+    p2pi_scan *scan;
+
+    write_text("f", "y,x\n0,7\n0,7\n0,7\n0,5\n0,5\n");
+    ck_ok(p2pi_scan_new(&scan, "csv:label=y:f", "", NULL));
+    ck_assert_uint_eq(scan->profile.columns[1].tally_count, 1);
+    ck_assert_str_eq(scan->profile.columns[1].tallies[0].word, "7");
+    p2pi_scan_destroy(&scan);
+}
+END_TEST
+
+Suite *
+site_comparison_suite(void)
+{
+    Suite *suite = suite_create("site_comparison");
+    TCase *tc = tcase_create("sites");
+
+    tcase_add_checked_fixture(tc, enter_folder, leave_folder);
+    tcase_add_loop_test(tc, differences_of_sites, 0, COUNT(swarms));
+    tcase_add_test(tc, a_full_list_does_not_depend_on_the_order);
+    tcase_add_loop_test(tc, rare_levels, 0, COUNT(rare));
+    tcase_add_test(tc, rare_codes_have_no_tally);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
