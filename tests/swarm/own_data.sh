@@ -15,7 +15,7 @@ swarm() {
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
     pids= ends=
     for i in 0 1 2; do
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out) >$i.out 2>$i.err &
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out --allow-rare label/pain) >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"
     done
@@ -27,7 +27,7 @@ swarm() {
 minimiser() { tail -c 8 0/out/node-0.npy | od -An -t f8 | awk '{ printf "%.6f\n", $1 }'; }
 
 whole() {
-    swarm own --problem least-squares --rounds 100 && is "$ends" 000 statuses && is "$(minimiser)" 8.000000 "x"
+    swarm own --problem least-squares:intercept=no --rounds 100 && is "$ends" 000 statuses && is "$(minimiser)" 8.000000 "x"
 }
 check "each node's whole file counts" whole
 copies() {
@@ -37,10 +37,10 @@ copies() {
 check "files that differ are no copies, and the sentence says what to do" copies
 votes() {
     printf '4,1\n' >0/mine.csv
-    swarm own --problem least-squares:weights=samples --rounds 200 && is "$ends" 000 statuses &&
+    swarm own --problem least-squares:intercept=no --rounds 200 && is "$ends" 000 statuses &&
         is "$(minimiser)" 9.684211 "x" # (4 + 9 * 8 + 9 * 12) / 19
 }
-check "weights=samples uses the number of all rows" votes
+check "the weights use the number of all rows" votes
 
 # agrees FILE: each node has these coefficients, to 1e-6.
 agrees() {
@@ -53,7 +53,7 @@ agrees() {
 raw_tables() {
     for i in 0 1 2; do cat "$SRCDIR/tests/swarm/sites/$i.csv" >$i/mine.csv; done
     data=csv:label=ill,missing=mean,scale=standard:mine.csv
-    swarm own --topology "$1" --problem logistic:lambda=0.01,intercept=yes,weights=samples --rounds 2000 &&
+    swarm own --topology "$1" --problem logistic:lambda=0.01 --rounds 2000 &&
         agrees "$SRCDIR/tests/swarm/sites/coefficients" && said 1.err "6 features, 60 rows in all" \
         '2 classes in column "ill" (first), 5 features from 3 columns, 20 rows, header, semicolon, decimal comma'
 }
@@ -71,7 +71,7 @@ misspelt() {
     for i in 0 1 2; do printf 'x,germ\n0.5,none\n2.5,viral\n' >$i/mine.csv; done
     sed -i s/viral/Viral/ 2/mine.csv
     swarm own --problem softmax --rounds 2 &&
-        said 0.err 'the sites have 3 classes: "Viral", "none", "viral"' '"Viral" and "viral" differ only in case'
+        said 0.err 'the sites have 3 classes: "Viral", "none", "viral"' 'column "germ": node 2 has a level that differs'
 }
 check "each site is shown the classes of all sites" misspelt
 one_class() {

@@ -29,7 +29,8 @@ identical() { cmp ulm/model.json bonn/model.json && cmp ulm/model.json hof/model
 check "all sites have the same model" identical
 described() {
     is "$(model sites | json rows | xargs)" "60 45 20" rows && is "$(model classes)" '["healthy","ill"]' classes &&
-        is "$(model reached) $(model failed_sites) $(model f_is_estimate)" "true [] false" run
+        is "$(model reached) $(model failed_sites) $(model f_is_estimate)" "true [] false" run &&
+        is "$(model warnings)" "[]" warnings
 }
 check "the model names its sites and classes" described
 
@@ -44,7 +45,7 @@ train() { # SWARM FOLDER...
     wait
 }
 task="--data csv:label=outcome,missing=mean,scale=standard:patients.csv --tolerance 1e-18
-    --problem logistic:lambda=0.01,intercept=yes,weights=samples"
+    --problem logistic:lambda=0.01"
 tuned() {
     (cd ulm && p2popt tune --nodes 3 $task --shard own:validation=7 --trials 1 --json) >tuned.json &&
         p2popt init --tuned tuned.json --force --output swarm && train swarm ulm bonn hof &&

@@ -2,8 +2,7 @@
 #include "data/profile_sum.h"
 #include "data/rare_levels.h"
 #include "data/site_comparison.h"
-#include "folder.h"
-#include "support.h"
+#include "runner.h"
 
 #include <math.h>
 #include <p2popt/random.h>

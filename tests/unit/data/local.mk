@@ -4,6 +4,7 @@ check_data_SOURCES = \
 	%D%/check_data.c \
 	%D%/check_readers.c \
 	%D%/check_shards.c \
+	%D%/check_site_comparison.c \
 	%D%/check_table_reading.c \
 	%D%/data_entries.h
 check_data_CPPFLAGS = $(unit_cppflags)
