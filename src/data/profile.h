@@ -29,6 +29,7 @@ typedef struct {
     uint64_t count;       /* numbers; 0 in a column of text */
     double mean, squares; /* squares: sum of (number - mean)^2 */
     double within;        /* squares around the mean of each site */
+    double spreads;       /* sum of count * standard deviation over the sites */
     double low, high;
     size_t tally_count;
     p2pi_tally *tallies; /* ascending. In a column of text, tally k belongs to level k */

@@ -6,7 +6,7 @@
 #include <float.h>
 #include <math.h>
 
-enum { COLUMN_BYTES = 35 /* minimum */ };
+enum { COLUMN_BYTES = 43 /* minimum */ };
 
 /* Squares that overflow are an error only if the scaling needs them. */
 static void
@@ -25,6 +25,7 @@ write_column(p2pi_writer *w, const p2pi_column_profile *c, p2p_scale scale)
     p2pi_write_double(w, c->mean);
     p2pi_write_double(w, scale == P2P_SCALE_STANDARD ? c->squares : fmin(c->squares, DBL_MAX));
     p2pi_write_double(w, fmin(c->within, DBL_MAX));
+    p2pi_write_double(w, fmin(c->spreads, DBL_MAX));
     if (scale == P2P_SCALE_RANGE) {
         p2pi_write_double(w, c->low);
         p2pi_write_double(w, c->high);
@@ -107,6 +108,7 @@ read_numbers(p2pi_reader *r, p2pi_column_profile *c, uint64_t rows, p2p_scale sc
     c->mean = read_finite(r);
     c->squares = read_finite(r);
     c->within = read_finite(r);
+    c->spreads = read_finite(r);
     if (scale == P2P_SCALE_RANGE) {
         c->low = read_finite(r);
         c->high = read_finite(r);

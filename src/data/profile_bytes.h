@@ -5,7 +5,7 @@
  *     number of classes (2), the classes (8 each)
  *     number of columns (4), and for each column:
  *         its name, whether it has text (1), number of tallies (2), and for each tally: word, rows (4), among (4)
- *         count (8), mean (8), squares (8), within (8)
+ *         count (8), mean (8), squares (8), within (8), spreads (8)
  *         for a feature with scale=range: low (8), high (8)
  *     held_out (8), unless it is 0
  *

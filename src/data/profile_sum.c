@@ -93,6 +93,7 @@ add_numbers(p2pi_column_profile *a, const p2pi_column_profile *b)
     a->high = a->count > 0 ? fmax(a->high, b->high) : b->high;
     a->squares += b->squares + (double)a->count * share * apart * apart;
     a->within += b->within;
+    a->spreads += b->spreads;
     a->mean += share * apart;
     a->count += b->count;
 }

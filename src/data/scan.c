@@ -124,6 +124,7 @@ complete_column(p2pi_scan *self, size_t i)
     if (table->grid.names != NULL && table->roles.used[i] != P2PI_NO_COLUMN)
         c->name = table->grid.names[table->roles.used[i]];
     c->within = c->squares;
+    c->spreads = sqrt((double)c->count * c->squares);
     return levels->count > 0 ? tally_levels(self, levels, c) : p2pi_codes_tally(&self->codes[i], c, self->arena);
 }
 

@@ -242,6 +242,15 @@ has_other_units(const comparison *c)
            (c->own->tally_count == 0 && a->within > 0 && (is_multiple(a, b) || is_multiple(b, a)));
 }
 
+/* Otherwise one of the other sites may cause the difference. */
+static int
+others_agree(const comparison *c)
+{
+    const double mean_spread = (c->all->spreads - c->own->spreads) / c->others.count;
+
+    return c->others.total <= 1.25 * mean_spread;
+}
+
 /* ---- all rules */
 
 static p2pi_difference_kind
@@ -262,7 +271,7 @@ compare_column(comparison *c)
         return P2PI_DIFFERS_CONSTANT;
     if (!has_other_units(c))
         return P2PI_DIFFERS_NOT;
-    return c->others.total <= 1.5 * c->others.within ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
+    return others_agree(c) ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
 }
 
 static void

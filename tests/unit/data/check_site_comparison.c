@@ -81,7 +81,7 @@ static const struct {
     { { "skewed 3 0.8", "skewed 8 0.9", "skewed 4 0.7" }, "", FEATURE },
     { { "normal 0.01 1", "normal 0.5 1.5", "normal -0.4 0.8" }, "", FEATURE },
     { { "no/yes/former", "no/former", "no/yes" }, "", FEATURE },
-    { { "A+/A-/1-2/12", "A+/A-/1-2/12/B", "A+/A-/1-2/12" }, "", FEATURE },
+    { { "A/A-/T1-2/T12", "A/A-/T1-2/T12/B", "A/A-/T1-2/T12" }, "", FEATURE },
     { { "no/no/no/no/no/yes", "yes/yes/yes/no", "no/yes" }, "", LABEL },
     { { "0/0/0/0/0/0/0/0/0/0/0/0/0/0/1", "0", "0/0/0/0/0/0/0/0/0/0/0/0/1" }, "", FEATURE },
     { { "0/1", "0/1/2/3", "0/1/2" }, "", FEATURE },
