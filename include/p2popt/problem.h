@@ -35,7 +35,9 @@ enum {
     /** The gradient is x minus the result of local steps from x. Without L, step=auto assumes L = 1. */
     P2P_PROBLEM_UPDATES = 16,
     /** f_i is known not to be convex. Methods that need positive definite Hessians refuse the problem. */
-    P2P_PROBLEM_NONCONVEX = 32
+    P2P_PROBLEM_NONCONVEX = 32,
+    /** f_i is strictly convex although mu may be 0, as with an intercept. It has at most one minimiser. */
+    P2P_PROBLEM_STRICT = 64
 };
 
 /*

@@ -15,7 +15,7 @@ import p2popt
 RANDOM = np.random.default_rng(1)
 X = RANDOM.normal(size=(101, 6)).clip(0)
 Y = X @ np.arange(6) + RANDOM.normal(size=101)
-RIDGE = "ridge:lambda=0.1,weights=samples"
+RIDGE = "ridge:lambda=0.1,intercept=no"
 OPTIMUM = np.linalg.solve(X.T @ X / 101 + 0.1 * np.eye(6), X.T @ Y / 101)
 
 
@@ -43,6 +43,13 @@ def test_the_solution_is_that_of_the_normal_equations(settings):
     assert fit.end == "tolerance"
     assert_allclose(fit.x, OPTIMUM, atol=5e-4)
     assert_allclose(fit.model.scores(X)[:, 0], X @ fit.x)
+
+
+@pytest.mark.parametrize("problem", ["ridge:lambda=0.1", "ridge:intercept=auto,lambda=0.1"])
+def test_rows_have_equal_weights_and_an_intercept_by_default(problem):
+    rows, labels = np.c_[X[:11], np.ones(11)], Y[:11] + 5
+    expected = np.linalg.solve(rows.T @ rows / 11 + np.diag([0.1] * 6 + [0]), rows.T @ labels / 11)
+    assert_allclose(p2popt.solve(X[:11], labels, problem, nodes=7, tolerance=1e-14).x, expected, atol=1e-5)
 
 
 def test_sparse_rows_may_be_unsorted_and_repeated():

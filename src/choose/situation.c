@@ -5,6 +5,7 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -204,27 +205,35 @@ add_problem(p2pi_situation *self, p2p_problem *problem)
 }
 
 static void
-open_problem(p2pi_situation *self, const p2p_swarm *swarm, const p2p_data *data, size_t nodes)
+open_problem(p2pi_situation *self, const p2p_swarm *swarm, const char *spec, const p2p_data *data, size_t nodes)
 {
     p2p_problem *problem;
 
-    if (p2p_problem_new(&problem, p2p_swarm_get(swarm, "problem"), data, P2P_F64, 0, nodes, seed_of(swarm)) != P2P_OK)
+    if (p2p_problem_new(&problem, spec, data, P2P_F64, 0, nodes, seed_of(swarm)) != P2P_OK)
         return;
     add_problem(self, problem);
     p2p_problem_destroy(&problem);
 }
 
-/* Two made-up rows show the kind of the problem, but not its condition number. If they do not fit, it is unknown. */
+/*
+ * Two made-up rows show the kind of the problem, but not its condition number. If they do not fit its options, such as
+ * the positive class, the name alone counts.
+ */
 static p2p_status
 assume_problem(p2pi_situation *self, const p2p_swarm *swarm)
 {
     static const double zero_one[] = { 0, 1 };
+    const char *spec = p2p_swarm_get(swarm, "problem");
+    char name[64];
     p2p_data *data;
     const p2p_status st = p2p_data_from_dense(&data, 2, 1, zero_one, zero_one);
 
     if (st != P2P_OK)
         return st;
-    open_problem(self, swarm, data, 1);
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(spec, ":"), spec);
+    open_problem(self, swarm, spec, data, 1);
+    if (self->dim == 0)
+        open_problem(self, swarm, name, data, 1);
     p2p_data_destroy(&data);
     self->flags &= ~(unsigned)(P2PI_IF_EASY | P2PI_IF_HARD);
     self->dim = ASSUMED_DIM;
@@ -235,16 +244,16 @@ assume_problem(p2pi_situation *self, const p2p_swarm *swarm)
 static p2p_status
 add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
 {
-    const char *path = p2p_swarm_get(swarm, "data");
+    const char *path = p2p_swarm_get(swarm, "data"), *spec = p2p_swarm_get(swarm, "problem");
     p2p_data *data = NULL;
 
     if (*path == '\0') {
         self->flags |= P2PI_IF_PROGRAM;
-        open_problem(self, swarm, NULL, self->choice.nodes);
+        open_problem(self, swarm, spec, NULL, self->choice.nodes);
         return P2P_OK;
     }
     if (p2p_data_read(&data, path, NULL) == P2P_OK)
-        open_problem(self, swarm, data, 1);
+        open_problem(self, swarm, spec, data, 1);
     p2p_data_destroy(&data);
     return self->dim > 0 ? P2P_OK : assume_problem(self, swarm);
 }

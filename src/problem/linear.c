@@ -327,6 +327,15 @@ take_one_norm(p2p_problem *self)
     return p2pi_problem_set(self, text);
 }
 
+/* The regulariser is curved along the features. A loss without linear pieces is curved along the intercept. */
+static int
+is_strict(const p2p_problem *self)
+{
+    const linear *s = self->state;
+
+    return model_of(self)->regular == REGULAR_L2 && s->param.lambda > 0 && s->param.width == 0;
+}
+
 static p2p_status
 linear_open(p2p_problem *self)
 {
@@ -336,6 +345,7 @@ linear_open(p2p_problem *self)
     s->a = self->data->rows;
     s->a.ones = (int)s->param.intercept;
     self->flags |= model_of(self)->regular == REGULAR_NONCONVEX && s->param.lambda > 0 ? P2P_PROBLEM_NONCONVEX : 0;
+    self->flags |= s->param.intercept && is_strict(self) ? P2P_PROBLEM_STRICT : 0;
     if ((st = p2pi_problem_layer(self, "x", s->a.cols, 1, P2P_LAYER_DECAY)) != P2P_OK)
         return st;
     if (s->param.intercept && (st = p2pi_problem_layer(self, "intercept", 1, 1, 0)) != P2P_OK)

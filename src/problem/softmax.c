@@ -321,6 +321,7 @@ softmax_open(p2p_problem *self)
         return st;
     if (s->param.intercept && (st = p2pi_problem_layer(self, "intercept", s->k, 1, 0)) != P2P_OK)
         return st;
+    self->flags |= s->param.intercept && s->param.lambda > 0 ? P2P_PROBLEM_STRICT : 0;
     s->most = p2pi_rows_block(s->a);
     if (s->most > SCORES / s->k)
         s->most = SCORES / s->k < 4 ? 4 : SCORES / s->k;

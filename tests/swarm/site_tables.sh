@@ -82,7 +82,8 @@ one_file() {
         --data csv:label=ill,skip=patient,scale=standard:all.csv 2>err &&
         has one/model.json $glucose -$intercept && said err 'the positive class is "yes"' && rm -r one
 }
-check "run has the same defaults" one_file run --transport sim --tolerance 1e-16 --output one
+knows_gap() { one_file run --transport sim --tolerance 1e-16 --output one >out && said out "f - f* ="; }
+check "run has the same defaults, and knows the optimum" knows_gap
 mkdir one
 check "solve has the same defaults" one_file solve --output one/model.json
 positive() {

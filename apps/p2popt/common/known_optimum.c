@@ -94,6 +94,8 @@ has_one_solution(const p2p_objective *f)
 
     if (local_objective_is_game(f))
         return !(p2p_problem_flags(parts[0]) & P2P_PROBLEM_PROX);
+    if (p2p_problem_flags(parts[0]) & P2P_PROBLEM_STRICT)
+        return 1;
     for (size_t i = 0; i < count; i++) {
         double smoothness, convexity;
 
