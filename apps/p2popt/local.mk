@@ -35,6 +35,7 @@ p2popt_SOURCES = \
 	%D%/run/failed_sites.c %D%/run/failed_sites.h \
 	%D%/run/failure_reasons.c %D%/run/failure_reasons.h \
 	%D%/run/folder_lock.c %D%/run/folder_lock.h \
+	%D%/run/last_model.c %D%/run/last_model.h \
 	%D%/run/local_swarm.c %D%/run/local_swarm.h \
 	%D%/run/model_output.c %D%/run/model_output.h \
 	%D%/run/progress_line.c %D%/run/progress_line.h \

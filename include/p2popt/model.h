@@ -35,10 +35,11 @@ typedef struct {
     double tolerance; /* 0: none */
     p2p_tolerance_state reached;
     uint32_t rounds;
-    const unsigned char
-        *ignored; /* a flag for each node whose data f leaves out, as of p2p_byzantine_nodes; may be NULL */
+    /** A flag for each node whose data f leaves out, as of p2p_byzantine_nodes; may be NULL. */
+    const unsigned char *ignored;
     /** For rows from memory: a column of numbers for each feature, with its name and mean. NULL: as in the data. */
     const p2p_column *columns;
+    p2p_end end; /* P2P_END_NONE: unknown */
 } p2p_training;
 
 /**
@@ -91,6 +92,7 @@ typedef struct {
     size_t failed_sites, unconfirmed_sites; /* numbers of sites that were absent in the training */
     const char *const *warnings;            /* about columns in which the sites differed; see p2popt-data(7) */
     size_t warning_count;
+    p2p_end end;                            /* of the training; P2P_END_NONE: unknown */
 } p2p_model_info;
 
 /** The result and everything that it points to belong to self. */

@@ -135,6 +135,7 @@ class Result:
         spec = ffi.new("char[]", self._problem.encode())
         training = sized("p2p_training", value=self.value, tolerance=self._tolerance, rounds=self.rounds)
         training.problem, training.ignored = spec, self._is_byzantine
+        training.end = getattr(lib, f"P2P_END_{self.end.upper()}")
         training.absences, training.absence_count = self._absences, len(self._absences)
         names = {ffi.new("char[]", name.encode()): mean for name, mean in self._means.items()}
         columns = ffi.new("p2p_column[]", [{"name": name, "mean": mean, "spread": 1} for name, mean in names.items()])

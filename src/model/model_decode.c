@@ -201,6 +201,7 @@ take_run(p2p_model *self)
 
     if (json_is_boolean(reached))
         self->info.reached = json_is_true(reached) ? P2P_TOLERANCE_REACHED : P2P_TOLERANCE_MISSED;
+    self->info.end = (p2p_end)(1 + choice_of(self->document, "end", (const char *const[]){ P2PI_MODEL_ENDS, NULL }));
     self->info.failed_sites = json_array_size(json_object_get(self->document, "failed_sites"));
     self->info.unconfirmed_sites = json_array_size(json_object_get(self->document, "unconfirmed_sites"));
 }

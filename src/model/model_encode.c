@@ -200,11 +200,14 @@ warnings_json(const p2p_data *data)
 static json_t *
 end_json(const p2p_training *t)
 {
+    static const char *const ends[] = { NULL, P2PI_MODEL_ENDS };
+    const char *end = (size_t)t->end < sizeof ends / sizeof *ends ? ends[t->end] : NULL;
     json_t *reached =
         t->reached == P2P_TOLERANCE_NONE ? json_null() : json_boolean(t->reached == P2P_TOLERANCE_REACHED);
 
-    return json_pack("{s:o, s:b, s:o, s:o, s:I}", "f", number_json(t->value), "f_is_estimate", t->value_is_estimate,
-                     "tolerance", number_json(t->tolerance), "reached", reached, "rounds", (json_int_t)t->rounds);
+    return json_pack("{s:o, s:b, s:o, s:o, s:I, s:s?}", "f", number_json(t->value), "f_is_estimate",
+                     t->value_is_estimate, "tolerance", number_json(t->tolerance), "reached", reached, "rounds",
+                     (json_int_t)t->rounds, "end", end);
 }
 
 /* ---- the document */

@@ -17,6 +17,7 @@
 #include "os_process.h"
 #include "run/failed_sites.h"
 #include "run/folder_lock.h"
+#include "run/last_model.h"
 #include "run/progress_line.h"
 #include "run/report_pipe.h"
 #include "run/run_results.h"
@@ -69,6 +70,7 @@ typedef struct {
     node_validation validation;
     output_file metrics;
     p2p_report last;
+    last_model model;
     node_estimate estimate; /* for the model file */
     int advised;
     int missed; /* a tolerance was set and not met */
@@ -204,6 +206,11 @@ on_round(void *user, uint32_t round)
 
     has_rounds = 1;
     service_works();
+    if (run->output != NULL) {
+        const p2p_view x = p2p_node_solution(running);
+
+        last_model_take(&run->model, x, x.type, round);
+    }
     if (run->report_fd >= 0 || p2p_node_data(running) == NULL)
         return;
     if (!run->advised)
@@ -245,6 +252,8 @@ on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
 {
     node_run *run = user;
 
+    if (has_rounds) /* a node that waits for other sites does not hang */
+        service_works();
     dashboard_health(run->page.board, health, neighbours);
     if (run->report_health)
         report_pipe_health(run->report_fd, health, neighbours);
@@ -467,7 +476,7 @@ run_node(node_run *run)
                                .on_log = on_log,
                                .on_ask = on_ask,
                                .on_round = on_round,
-                               .on_health = run->page.wanted || run->report_health ? on_health : NULL,
+                               .on_health = on_health,
                                .user = run,
                                .allow_rare = run->allow_rare,
                                .byzantine = run->byzantine,
@@ -519,7 +528,7 @@ report_failure(const node_run *run, p2p_status st)
 static int
 write_results(node_run *run, const node_outcome *outcome)
 {
-    const p2p_view x = p2p_node_solution(running);
+    const p2p_view x = outcome->x;
     char path[4200];
     int status = EXIT_OK;
     p2p_status st;
@@ -534,15 +543,33 @@ write_results(node_run *run, const node_outcome *outcome)
     return status;
 }
 
+/* A run that ends early can end within a round, or with an iterate that is not finite. */
+static void
+choose_model(const node_run *run, node_outcome *outcome)
+{
+    const p2p_end end = p2p_node_end(running);
+
+    outcome->x = end != P2P_END_FAILED ? p2p_node_solution(running) : (p2p_view){ 0 };
+    outcome->round = run->last.round;
+    if (end >= P2P_END_STOPPED && run->model.round > 0) {
+        outcome->x = p2p_view_of(run->model.x);
+        outcome->round = run->model.round;
+    }
+}
+
 /* Write and print the results, and return the exit status. */
 static int
 conclude(node_run *run, p2p_status st)
 {
+    int failure = st == P2P_OK ? EXIT_OK : report_failure(run, st);
     const node_estimate saved = { node_model_saved_estimate(running, &run->last), run->last.round };
     const node_estimate estimate = isnan(run->estimate.value) ? saved : run->estimate;
-    const node_outcome outcome = { running, run->swarm, &run->last, &run->failed, has_reached(run), estimate };
-    const int failure = st == P2P_OK ? write_results(run, &outcome) : report_failure(run, st);
+    node_outcome outcome = { running, run->swarm, &run->last, &run->failed, has_reached(run), .estimate = estimate };
+    int written;
 
+    choose_model(run, &outcome);
+    written = write_results(run, &outcome);
+    failure = failure != EXIT_OK ? failure : written;
     if (st == P2P_OK)
         report_early_end(run);
     if (run->report_fd >= 0)
@@ -575,6 +602,7 @@ close_node(node_run *run)
     node_validation_clear(&run->validation);
     p2p_swarm_destroy(&run->swarm);
     failed_sites_clear(&run->failed);
+    last_model_clear(&run->model);
 }
 
 /* A node must not outlive p2popt run. If that process has ended already, the pipe of the reports has no reader. */

@@ -15,7 +15,7 @@ typedef struct {
 static p2p_status
 open_solved(solved *out, const node_outcome *o)
 {
-    const p2p_view x = p2p_node_solution(o->node);
+    const p2p_view x = o->x;
 
     if ((out->x = calloc(x.dim, sizeof *out->x)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for the solution");
@@ -59,7 +59,8 @@ node_model_write(const node_outcome *o, const char *folder)
                                     .value_is_estimate = estimated,
                                     .tolerance = strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL),
                                     .reached = model_output_reached(o->reached),
-                                    .rounds = o->last->round };
+                                    .rounds = o->round,
+                                    .end = p2p_node_end(o->node) };
 
     if (st == P2P_OK)
         st = model_output_write_in(&(model_output){ s.problem, s.x, training, o->failed }, folder);
@@ -79,7 +80,7 @@ node_model_explain(const node_outcome *o, FILE *out)
                      .end = o->last->end,
                      .inaccurate = o->reached == 0 };
 
-    if (slow_run_is(&run) && open_solved(&s, o) == P2P_OK) {
+    if (o->x.data != NULL && slow_run_is(&run) && open_solved(&s, o) == P2P_OK) {
         run.x = s.x;
         slow_run_explain(&run, out);
     }

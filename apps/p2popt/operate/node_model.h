@@ -17,9 +17,11 @@ typedef struct {
     const failed_sites *failed;
     int reached; /* 1 or 0; -1: there is no tolerance */
     node_estimate estimate;
+    p2p_view x;     /* the model; no data: there is none */
+    uint32_t round; /* of x */
 } node_outcome;
 
-/** Write FOLDER/model.json. The node must have a solution. */
+/** Write FOLDER/model.json. The outcome must have a model. */
 p2p_status node_model_write(const node_outcome *outcome, const char *folder);
 /** Print the reasons of a slow run. */
 void node_model_explain(const node_outcome *outcome, FILE *out);

@@ -14,6 +14,7 @@
 #include "operate/log_level.h"
 #include "run/failure_reasons.h"
 #include "run/folder_lock.h"
+#include "run/last_model.h"
 #include "run/local_swarm.h"
 #include "run/model_output.h"
 #include "run/progress_line.h"
@@ -64,6 +65,7 @@ typedef struct {
     web_page page;
     p2p_end end; /* for the page */
     output_file rounds;
+    last_model model;    /* the result if no node finishes the run */
     failed_sites lost;   /* processes that ended without a result */
     failed_sites failed; /* nodes that others could not reach. At the end, also the lost ones */
     failure_reasons *reasons;
@@ -105,16 +107,26 @@ on_signal(int number)
         interrupts++;
 }
 
+/* Without processes, a second Ctrl-C kills this process and its results. timeout(1) sends SIGTERM twice. */
 static void
 catch_signals(int again)
 {
-    struct sigaction action = { .sa_handler = on_signal, .sa_flags = again ? 0 : (int)SA_RESETHAND };
+    struct sigaction action = { .sa_handler = on_signal };
 
-    sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGHUP, &action, NULL);
+    action.sa_flags = again ? 0 : (int)SA_RESETHAND;
+    sigaction(SIGINT, &action, NULL);
+    action.sa_flags = 0;
     action.sa_handler = SIG_IGN;
     sigaction(SIGPIPE, &action, NULL);
+}
+
+static void
+keep_model(local_run *run, p2p_view x, uint32_t round)
+{
+    if (run->output != NULL && round > run->model.round)
+        last_model_take(&run->model, x, P2P_F64, round);
 }
 
 static void
@@ -122,6 +134,7 @@ on_round(void *user, const p2p_round_figures *f)
 {
     local_run *run = user;
 
+    keep_model(run, (p2p_view){ f->x, p2p_objective_dim(run->objective), P2P_F64 }, f->round);
     progress_line_show(&run->progress, f);
     if (run->page.wanted)
         dashboard_point(run->page.board, run_round_json(f));
@@ -185,6 +198,8 @@ on_report(void *user, const p2p_report *report)
     for (size_t i = 0; i < report->absence_count && !run->is_byzantine[report->rank]; i++)
         if (!run->is_byzantine[report->absences[i].rank])
             failed_sites_merge(&run->failed, report->absences[i]);
+    if (report->end == P2P_END_FAILED && !run->is_byzantine[report->rank])
+        keep_model(run, report->x, report->round);
     if (in_processes(run))
         run_profile_take(&run->times, report);
     p2p_monitor_report(run->monitor, report);
@@ -371,13 +386,16 @@ write_results(local_run *run, const run_outcome *o, double *x)
                                     .tolerance = strtod(p2p_swarm_get(run->swarm, "tolerance"), NULL),
                                     .reached = model_output_reached(run_reached(o)),
                                     .rounds = o->last.round,
-                                    .ignored = run->is_byzantine };
+                                    .ignored = run->is_byzantine,
+                                    .end = o->end };
     const model_output model = { local_objective_first(run->objective), x, training, &run->failed };
+    const p2p_array solution = { x, o->dim, 1, 1, P2P_F64 };
     char path[4200];
     int written;
 
     snprintf(path, sizeof path, "%s/solution.npy", run->output);
-    written = is_written(run, output_commit_with(&run->rounds, &(p2p_array){ x, o->dim, 1, 1, P2P_F64 }, path));
+    written = is_written(run, o->end != P2P_END_FAILED ? output_commit_with(&run->rounds, &solution, path)
+                                                       : p2p_array_write(&solution, path));
     return is_written(run, model_output_write_in(&model, run->output)) && written;
 }
 
@@ -478,6 +496,15 @@ measure_again(const local_run *run, run_outcome *o, const double *x)
         o->last.gap = o->last.value - o->optimum;
 }
 
+/* The curve of an earlier run does not belong to this model. */
+static int
+write_last_model(local_run *run, run_outcome outcome)
+{
+    unlink(run->rounds.path);
+    outcome.last.round = run->model.round;
+    return write_results(run, &outcome, run->model.x.data);
+}
+
 /* The run has no solution. Its JSON object has the usual members, with the figures of the last complete round. */
 static void
 print_failure(local_run *run, p2p_status st, double seconds)
@@ -493,6 +520,8 @@ print_failure(local_run *run, p2p_status st, double seconds)
     outcome.accuracy = outcome.validation_value = outcome.validation_accuracy = NAN;
     outcome.last.value = outcome.last.gap = NAN;
     run->missed = run_reached(&outcome) == 0;
+    if (st != P2P_OK && run->model.round > 0 && write_last_model(run, outcome))
+        outcome.output = run->output;
     if (run->json)
         run_print_json(&outcome);
 }
@@ -519,7 +548,7 @@ report_solution(local_run *run, double seconds, double *x)
     explain_slowness(run, &outcome, x);
 }
 
-/* The curve of a failed run has its own name, because the folder may contain the results of an earlier run. */
+/* The curve of a failed run has its own name, so that a plot can mark it. */
 static void
 keep_failed_curve(local_run *run)
 {
@@ -723,6 +752,7 @@ run(int argc, char **argv)
         run.failure = failed_sites_status(&run.failed, run.swarm, run.allow_missing, run.missed);
     failed_sites_clear(&run.lost);
     failed_sites_clear(&run.failed);
+    last_model_clear(&run.model);
     failure_reasons_destroy(&run.reasons);
     p2p_monitor_destroy(&run.monitor);
     p2p_objective_destroy(&run.objective);

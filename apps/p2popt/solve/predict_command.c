@@ -135,6 +135,9 @@ static void
 print_notices(const job *self)
 {
     data_file_report(self->data, self->data_path);
+    if (self->info->end >= P2P_END_STOPPED)
+        fprintf(stderr, "p2popt: notice: %s: the training %s; see end and rounds\n", self->model_path,
+                self->info->end == P2P_END_FAILED ? "has failed" : "was ended early");
     if (self->info->reached == P2P_TOLERANCE_MISSED)
         fprintf(stderr, "p2popt: notice: %s: the training did not reach its tolerance\n", self->model_path);
     if (self->info->failed_sites > 0)
