@@ -269,7 +269,8 @@ P2P_API p2p_status p2p_byzantine_nodes(const char *text, size_t nodes, unsigned 
 /**
  * Make a node: check everything, read its data, build the method, bind the socket.
  *
- * It calls no callback. The endpoint selects the transport: tcp://HOST:PORT or ipc://PATH.
+ * It calls no callback. The endpoint selects the transport: tcp://HOST:PORT or ipc://PATH. If the name HOST has no
+ * address of this machine yet, the running node waits for one, for up to connect-timeout.
  * @return P2P_OK; P2P_EINVAL, P2P_EPARSE, P2P_ENOTSUP (the message names the value and what is allowed); P2P_EIO
  *         (data, address in use); P2P_ENOMEM.
  */

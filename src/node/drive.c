@@ -19,7 +19,7 @@ enum {
     WAIT_OPENING_MAX = 200, /* this time grows, because many nodes may start on one machine */
     WAIT_RUNNING = 50,
     HELPED_MIN = 1 << 18, /* bytes of the longest message from which a link has several I/O threads */
-    AT_ONCE = 64          /* messages that an asynchronous machine is handed between two steps */
+    AT_ONCE = 64          /* messages that a machine with work is handed between two steps */
 };
 
 p2p_status
@@ -206,7 +206,10 @@ static void
 attend(p2pi_driver *self, int got)
 {
     const double now = p2pi_clock();
+    const p2p_status bound = p2pi_zmq_bind(self->link);
 
+    if (bound != P2P_OK)
+        p2pi_machine_unbound(self->machine, bound, now);
     p2pi_machine_tick(self->machine, now);
     if (got && now - self->attended < WAIT_RUNNING * 1e-3)
         return;
@@ -214,6 +217,15 @@ attend(p2pi_driver *self, int got)
     p2pi_zmq_attend(self->link);
     if (self->limits.provisional)
         p2pi_zmq_tighten(self->link, p2pi_machine_longest(self->machine));
+}
+
+/* A node that needs no messages, because it is alone or in local rounds, always has work. Others must still reach it. */
+static void
+catch_up(p2pi_driver *self)
+{
+    for (int i = 0; i < AT_ONCE && p2pi_zmq_receive(self->link, 0); i++)
+        continue;
+    attend(self, 0);
 }
 
 /* Returns 1 if the step asks for a gradient. The point is copied, because a message may change it. */
@@ -270,7 +282,9 @@ p2pi_drive_step(p2pi_driver *self, int max_wait, int *due)
         return P2P_EVENT_END;
     if (network != NULL)
         return step_simulated(self, now);
-    if ((worked = p2pi_machine_ready(self->machine)) && compute(self, now))
+    if (now - self->attended > WAIT_RUNNING * 1e-3 && p2pi_machine_ready(self->machine))
+        catch_up(self);
+    if ((worked = p2pi_machine_ready(self->machine)) && compute(self, fmax(now, self->attended)))
         return P2P_EVENT_GRADIENT;
     *due = milliseconds_to_wait(self->machine, now - self->started);
     if (!worked || p2pi_machine_look(self->machine).listens) {

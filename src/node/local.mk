@@ -62,6 +62,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/rounds.c %D%/protocol/rounds.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
 	%D%/protocol/synchronous_mode.c \
+	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/protocol/ticks.c \
 	%D%/protocol/weights.c %D%/protocol/weights.h \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \

@@ -67,6 +67,14 @@ p2pi_host_to_bind(const char *endpoint, char *out, size_t cap)
 }
 
 int
+p2pi_host_is_named(const char *endpoint)
+{
+    char name[NAME_SIZE];
+
+    return name_of(endpoint, name);
+}
+
+int
 p2pi_host_needs_ipv6(const char *endpoint)
 {
     char name[NAME_SIZE], address[ADDRESS_SIZE];

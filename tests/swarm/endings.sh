@@ -31,6 +31,68 @@ check "a site that leaves ends although its last neighbours die" neighbours_die 
 stop_first() { "$P2POPT" stop control-0 && logs 0 "has asked the swarm to stop"; }
 check "so does a site that was stopped" neighbours_die stop_first
 
+# ---- runs that fail
+
+heart="--data sample:heart --problem logistic:lambda=0.01"
+# has_failed_model FOLDER: it can predict, and says that its run has failed.
+has_failed_model() {
+    is "$(json end <"$1/model.json")" failed end && [ "$(json rounds <"$1/model.json")" -gt 0 ] &&
+        "$P2POPT" predict --model "$1/model.json" sample:heart >predicted 2>notices && said notices "the training has failed"
+}
+
+dead_root() {
+    local_swarm root $heart --method fedcomgate --topology star --connect-timeout 6 && all_sites && kill -KILL $pid0 &&
+        logs 1 "waiting without a neighbour for node 0, for up to" && ends $pid1 60 && is "$status" 1 status &&
+        ends $pid2 60 && has_failed_model results && test -s results/node-1.npy -a -s results/node-2.npy &&
+        json failed_sites <results/model.json | json rank | grep -x 0
+}
+check "the workers of a star write their model if the root never returns" dead_root
+
+diverges() {
+    local_swarm diverges $heart --problem ridge --method dgd:step=10 && site 0 && site 1 && site 2 && ends $pid0 60 &&
+        is "$status" 1 status && ends $pid1 60 && ends $pid2 60 && has_failed_model results
+}
+check "a site writes its last finite model after a divergence" diverges
+
+# run_diverges TRANSPORT
+run_diverges() {
+    "$P2POPT" run --nodes 3 $heart --problem ridge --method dgd:step=10 --transport "$1" --output "run-$1" --quiet
+    is $? 1 status && has_failed_model "run-$1"
+}
+check "so does p2popt run" run_diverges ipc
+check "so does a simulated run" run_diverges sim
+
+# ---- the name of this host
+
+# late_name HOSTS: the sites run in their own namespaces. /etc/hosts gets this text when they wait for their names.
+late_name() {
+    : >hosts && unshare -rmn sh -c '
+        ip link set lo up && mount --bind hosts /etc/hosts || exit
+        for rank in 0 1 2; do
+            timeout -s KILL 90 "$P2POPT" node --swarm swarm.yaml --rank $rank --certificate node-$rank.cert 2>$rank.log &
+        done
+        until grep -qs "waiting for the host name" 2.log || ! kill -0 $!; do sleep 0.1; done
+        printf "$1" >>hosts
+        wait $!
+        status=$?
+        wait
+        exit $status' - "$1"
+}
+appears() {
+    describe appears --host pod-0,pod-1,pod-2 --rounds 20 &&
+        late_name '127.0.0.10 pod-0\n127.0.0.11 pod-1\n127.0.0.12 pod-2\n' || show_logs
+}
+never_appears() {
+    describe never --host pod-0,pod-1,pod-2 --connect-timeout 3 && late_name '\n'
+    is $? 1 status && tail -n 1 2.log | grep "tcp://pod-2:[0-9]* cannot be bound"
+}
+if unshare -rmn ip link set lo up 2>/dev/null; then
+    check "a node waits for its own host name" appears
+    check "after connect-timeout, the error has that name" never_appears
+else
+    skip "late host names" "needs user namespaces"
+fi
+
 nobody() {
     "$P2POPT" stop nowhere 2>stop.err
     is $? 1 status && said stop.err "nowhere: no node answers"

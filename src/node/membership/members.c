@@ -315,6 +315,12 @@ p2pi_members_paused(const p2pi_members *self)
     return !isnan(self->paused_at);
 }
 
+double
+p2pi_members_paused_at(const p2pi_members *self)
+{
+    return self->paused_at;
+}
+
 /* A site leaves when its machine reboots, and a program also leaves after an exception. */
 static int
 may_return(const p2pi_members *self, size_t i)

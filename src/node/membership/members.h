@@ -52,6 +52,8 @@ int p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t
  */
 p2p_status p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int logs);
 int p2pi_members_paused(const p2pi_members *self);
+/** The time at which the pause has begun. */
+double p2pi_members_paused_at(const p2pi_members *self);
 /**
  * Returns 1 if every neighbour has ended with P2P_END_LEFT. Once this node has taken part in a round, neighbours that
  * never sent it a hello do not count. They may have left before it started.

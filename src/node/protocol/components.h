@@ -6,6 +6,7 @@
  *     arrivals.c          checks each received packet by the rules of its kind
  *     message_kinds.c     has these rules, and passes each message to its component
  *     ticks.c             retries and timeouts
+ *     waits.c             logs long waits
  *     starting.c          from the handshakes to the first round
  *     loading.c           reads the data, and makes the problem
  *     synchronous_mode.c  the operations for common rounds
@@ -65,6 +66,15 @@ typedef struct {
     uint64_t saved, bytes_out, bytes_in;
 } p2pi_traffic;
 
+/** A wait that is logged if it becomes long. */
+typedef struct {
+    double since;
+    double log_after; /* length in seconds at which it is logged next; 0: the node does not wait */
+    uint32_t round;
+} p2pi_wait;
+
+enum { P2PI_WAITS = 6 };
+
 /* The comment of each group names the file that writes it. */
 struct p2pi_machine {
     p2pi_node_state node;
@@ -119,6 +129,9 @@ struct p2pi_machine {
         double started, due;
         double heartbeat_at; /* time of the last heartbeats */
     } clock;
+    struct { /* waits.c */
+        p2pi_wait of[P2PI_WAITS], address;
+    } waits;
     size_t join_from; /* starting.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
     int missed_start; /* starting.c: the swarm has begun its rounds without this node */
     struct {          /* rounds.c */

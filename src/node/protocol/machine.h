@@ -65,6 +65,8 @@ void p2pi_machine_step(p2pi_machine *self, double now);
 double p2pi_machine_due(const p2pi_machine *self);
 /** Handle retries, heartbeats and timeouts. A call before the tick is due only sets the time. */
 void p2pi_machine_tick(p2pi_machine *self, double now);
+/** Before a tick: the link is not bound, as p2p_last_error() explains. P2P_ETIMEDOUT: wait. Else the node fails. */
+void p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now);
 
 /**
  * Directly after a step: the point and the minibatch of the gradient that the step has asked for. No data: none. Copy

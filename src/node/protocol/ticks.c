@@ -7,6 +7,7 @@
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/starting.h"
+#include "node/protocol/waits.h"
 
 #include <math.h>
 
@@ -102,6 +103,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     else
         self->mode->tick(self);
     p2pi_ending_review(self);
+    p2pi_waits_log(self);
     p2pi_recording_health(self);
 }
 

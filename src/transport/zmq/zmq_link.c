@@ -1,5 +1,6 @@
 #include "transport/zmq/zmq_link.h"
 
+#include "base/clock.h"
 #include "base/fail.h"
 #include "transport/endpoint.h"
 #include "transport/host_name.h"
@@ -10,6 +11,7 @@
 #include "transport/zmq/zmq_socket.h"
 #include "transport/zmq/zmq_zap.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -25,6 +27,11 @@ typedef struct {
     ino_t file;       /* of the local socket that it has made there; 0: none */
     int wait;         /* the router's receive timeout, as set */
     int poll;         /* epoll descriptor over all sockets; 0: not yet made */
+    struct {
+        char endpoint[256]; /* empty: the router is bound, or needs no address */
+        char why[400];
+        double retry_at;
+    } unbound;
     size_t degree;
     size_t bound; /* bytes of the longest message */
     int secure;   /* the link uses CURVE */
@@ -329,10 +336,46 @@ is_listening(int fd)
     return getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listening, &size) == 0 && listening;
 }
 
+/* The name of a new machine or container can appear after its start, and so can the address behind it. */
+static p2p_status
+try_bind(zmq_link *self, const char *endpoint)
+{
+    size_t size = sizeof self->listen;
+    int error;
+
+    if (p2pi_host_to_bind(endpoint, self->listen, size) != P2P_OK)
+        return P2P_ETIMEDOUT;
+    if (p2pi_zmq_set(self->router, ZMQ_IPV6, p2pi_host_needs_ipv6(self->listen)) &&
+        zmq_bind(self->router, self->listen) == 0 &&
+        zmq_getsockopt(self->router, ZMQ_LAST_ENDPOINT, self->listen, &size) == 0)
+        return P2P_OK;
+    error = zmq_errno();
+    return p2p_fail(error == EADDRNOTAVAIL && p2pi_host_is_named(endpoint) ? P2P_ETIMEDOUT : P2P_EIO,
+                    "%s cannot be bound: %s%s", endpoint, zmq_strerror(error),
+                    error == EADDRNOTAVAIL ? "; --listen names an address of this machine" : "");
+}
+
+p2p_status
+p2pi_zmq_bind(p2pi_link *link)
+{
+    zmq_link *self = (zmq_link *)link;
+    p2p_status st;
+
+    if (self->unbound.endpoint[0] == '\0')
+        return P2P_OK;
+    if (p2pi_clock() < self->unbound.retry_at)
+        return p2p_fail(P2P_ETIMEDOUT, "%s", self->unbound.why);
+    if ((st = try_bind(self, self->unbound.endpoint)) == P2P_OK)
+        self->unbound.endpoint[0] = '\0';
+    else
+        snprintf(self->unbound.why, sizeof self->unbound.why, "%s", p2p_last_error());
+    self->unbound.retry_at = p2pi_clock() + 1;
+    return st;
+}
+
 static p2p_status
 open_router(zmq_link *self, const p2pi_zmq_config *config)
 {
-    size_t size = sizeof self->listen;
     const size_t frame = self->secure && self->bound > P2PI_CURVE_FRAME_LIMIT ? P2PI_CURVE_FRAME_LIMIT : self->bound;
     void *s = self->router = p2pi_zmq_socket(self->context, ZMQ_ROUTER, config->listen, frame, config->linger);
     int ok =
@@ -353,14 +396,12 @@ open_router(zmq_link *self, const p2pi_zmq_config *config)
              zmq_setsockopt(s, ZMQ_ZAP_DOMAIN, "p2popt", 6) == 0;
     if (ok && config->listen_fd > 0)
         ok = p2pi_zmq_set(s, ZMQ_USE_FD, config->listen_fd);
-    if (p2pi_host_to_bind(config->listen, self->listen, size) != P2P_OK)
-        return P2P_EIO;
-    if (ok && zmq_bind(s, self->listen) == 0 && zmq_getsockopt(s, ZMQ_LAST_ENDPOINT, self->listen, &size) == 0) {
-        self->file = config->listen_fd > 0 ? 0 : p2pi_socket_file_inode(self->listen);
-        return P2P_OK;
-    }
-    return p2p_fail(P2P_EIO, "%s cannot be bound: %s%s", config->listen, zmq_strerror(zmq_errno()),
-                    zmq_errno() == EADDRNOTAVAIL ? "; --listen names an address of this machine" : "");
+    if (!ok)
+        return p2p_fail(P2P_EIO, "%s cannot be bound: %s", config->listen, zmq_strerror(zmq_errno()));
+    snprintf(self->unbound.endpoint, sizeof self->unbound.endpoint, "%s", config->listen);
+    if ((st = p2pi_zmq_bind(&self->base)) == P2P_OK && config->listen_fd == 0)
+        self->file = p2pi_socket_file_inode(self->listen);
+    return st == P2P_ETIMEDOUT ? P2P_OK : st;
 }
 
 p2p_status

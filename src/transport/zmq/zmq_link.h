@@ -44,6 +44,13 @@ typedef struct {
 
 /** Everything in config is copied. P2P_EIO (an address that cannot be bound), P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config);
+/**
+ * A link whose host name has no address of this machine yet is opened without being bound. Call this function
+ * regularly. It tries again once a second.
+ *
+ * @return P2P_OK: the link is bound; P2P_ETIMEDOUT: not yet; P2P_EIO.
+ */
+p2p_status p2pi_zmq_bind(p2pi_link *self);
 /** Change `linger`. self may be NULL. */
 void p2pi_zmq_linger(p2pi_link *self, double seconds);
 /** Waits at most `linger` seconds for queued messages to leave. */

@@ -150,6 +150,32 @@ START_TEST(a_destroyed_node_informs_its_neighbours)
 }
 END_TEST
 
+/* The last program always has work, because it needs no messages. */
+START_TEST(a_busy_node_admits_a_neighbour)
+{
+    DESCRIBE("rounds", "4000000000");
+    open_all(open_own);
+    run_until(5);
+    p2p_node_suspend(programs[1].node);
+    p2p_node_destroy(&programs[1].node);
+    p2p_node_destroy(&programs[2].node);
+    run_until(20);
+    programs[1].event = (p2p_event){ .size = sizeof(p2p_event) };
+    memset(programs[1].x, 0, sizeof programs[1].x);
+    ck_ok(open_own(&programs[1]));
+    while (programs[1].event.kind != P2P_EVENT_ROUND)
+        for (program *p = programs; p < programs + 2; p++) {
+            ck_ok(p2p_node_step(p->node, &p->event));
+            ck_assert_int_ne(p->event.kind, P2P_EVENT_END);
+            if (p->event.kind == P2P_EVENT_GRADIENT) {
+                compute(p);
+                ck_ok(p2p_node_layer(p->node, P2P_ALL_LAYERS));
+            }
+        }
+    ck_assert_uint_gt(programs[1].event.round, 20);
+}
+END_TEST
+
 /* ---- threads */
 
 static void
@@ -243,6 +269,7 @@ host_suite(void)
     tcase_add_loop_test(tc, gradients_are_computed_only_in_rounds, 0, 3);
     tcase_add_test(tc, a_node_without_neighbours_fails_without_a_report);
     tcase_add_test(tc, a_node_leaves_although_its_neighbours_hang);
+    tcase_add_test(tc, a_busy_node_admits_a_neighbour);
     tcase_add_test(tc, a_destroyed_node_informs_its_neighbours);
     tcase_add_test(tc, a_node_continues_after_its_thread_is_cancelled);
     tcase_add_loop_test(tc, a_cancelled_swarm_frees_its_nodes, 0, 2);

@@ -31,18 +31,29 @@ static outcome out;
 
 /* Nodes wait for each other for much longer than a test. */
 static void
-start(size_t which)
+describe(size_t which)
 {
-    const p2p_sim_links links = { .size = sizeof links, .latency = 0.05, .compute = 0.01 };
-    p2p_node_config config;
-
     swarm = swarm_of(swarms[which].nodes, swarms[which].keys);
     ck_ok(p2p_swarm_set(swarm, "rounds", "4000000000"));
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "14d"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "1"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout-most", "2"));
-    config = config_of(swarm, &out);
+}
+
+static void
+start_described(void)
+{
+    const p2p_sim_links links = { .size = sizeof links, .latency = 0.05, .compute = 0.01 };
+    const p2p_node_config config = config_of(swarm, &out);
+
     ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
+}
+
+static void
+start(size_t which)
+{
+    describe(which);
+    start_described();
 }
 
 static void
@@ -190,6 +201,54 @@ START_TEST(all_nodes_follow_a_stop_and_name_its_sender)
 }
 END_TEST
 
+/* ---- waits */
+
+/* Whenever its only neighbour fails, the node names it and the end of the wait. */
+START_TEST(no_wait_for_a_failed_neighbour_is_silent)
+{
+    const char *line;
+
+    start(0);
+    pass_events((unsigned)_i);
+    act(KILL, 1);
+    pass_seconds(20);
+    line = strstr(out.log, "node 0: waiting");
+    ck_with_log(&out, line != NULL && strstr(line, "node 1") != NULL && strstr(line, "for up to 14 d") != NULL,
+                "after %d events", _i);
+    finish();
+}
+END_TEST
+
+START_TEST(all_nodes_log_the_wait_for_a_return)
+{
+    describe(1);
+    ck_ok(p2p_swarm_set(swarm, "tolerance", "1e-9"));
+    ck_ok(p2p_swarm_set(swarm, "return-timeout", "600"));
+    start_described();
+    pass_events(200);
+    act(LEAVE, 3);
+    pass_seconds(20);
+    ck_log(&out, "node 0: waiting for the return of node 3 before the tolerance can end the run, for up to");
+    ck_log(&out, "node 2: waiting for the return of node 3");
+    finish();
+}
+END_TEST
+
+/* The neighbour needs an hour for a gradient, and sends heartbeats meanwhile. */
+START_TEST(a_slow_neighbour_is_named_and_holds_up_no_stop)
+{
+    start(0);
+    pass_events(200);
+    p2pi_sim_run_pace(run, 1, 360000, 0);
+    pass_seconds(3);
+    ck_log(&out, " for node 1, until it is silent for");
+    act(STOP, 0);
+    wait_for_end(0);
+    ck_assert_int_eq(state_of(0).end, P2P_END_STOPPED);
+    finish();
+}
+END_TEST
+
 Suite *
 endings_suite(void)
 {
@@ -200,6 +259,9 @@ endings_suite(void)
     tcase_add_loop_test(tc, a_node_that_is_asked_ends_in_every_order, 0, COUNT(swarms));
     tcase_add_loop_test(tc, a_node_that_leaves_ends_no_other_and_can_return, 0, COUNT(swarms));
     tcase_add_loop_test(tc, all_nodes_follow_a_stop_and_name_its_sender, 0, COUNT(swarms) - 1);
+    tcase_add_loop_test(tc, no_wait_for_a_failed_neighbour_is_silent, 0, 30);
+    tcase_add_test(tc, all_nodes_log_the_wait_for_a_return);
+    tcase_add_test(tc, a_slow_neighbour_is_named_and_holds_up_no_stop);
     suite_add_tcase(suite, tc);
     return suite;
 }
