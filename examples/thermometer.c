@@ -81,8 +81,7 @@ main(int argc, char **argv)
     p2p_identity_clear(&identity);
     if (st != P2P_OK || (st = follow_average(node, argv[4])) != P2P_OK)
         fprintf(stderr, "thermometer: %s\n", p2p_last_error());
-    p2p_node_suspend(node); /* the next start rejoins this run */
-    p2p_node_destroy(&node);
+    p2p_node_destroy(&node); /* the next start of this program rejoins the run */
     p2p_swarm_destroy(&config.swarm);
     return st == P2P_OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -375,7 +375,7 @@ P2P_API void p2p_node_leave(p2p_node *self);
  * p2p_node_destroy may follow at once.
  *
  * Without this call, a node leaves for good. The next node of its rank then waits until its neighbours have begun the
- * next run, for at most connect-timeout.
+ * next run, for at most connect-timeout. If a node was only destroyed, a restart of the program still rejoins.
  */
 P2P_API void p2p_node_suspend(p2p_node *self);
 

@@ -49,7 +49,7 @@ p2p_event_kind p2pi_drive_step(p2pi_driver *self, int max_wait, int *due);
 
 /** Drive the machine to its end. Requests to stop take effect within about 50 ms. */
 void p2pi_drive(p2pi_driver *self);
-/** Leave at once, without callback and checkpoint. The node may return only if it was asked to suspend. */
-void p2pi_drive_abandon(p2pi_driver *self);
+/** Leave at once, without callback and checkpoint. finality: unless it was asked to leave or suspend. */
+void p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality);
 
 #endif

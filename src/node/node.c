@@ -7,6 +7,7 @@
 #include "transport/endpoint.h"
 #include "transport/zmq/zmq_link.h"
 
+#include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,16 +41,25 @@ check_keys(const p2p_node_config *config)
     return P2P_OK;
 }
 
-/* The number is random, so that neighbours notice a restart of the node. */
+static uint32_t process_number, sessions_made;
+
+static void
+draw_process_number(void)
+{
+    process_number = randombytes_random();
+    sessions_made = randombytes_random();
+}
+
+/* Neighbours notice a new node by the number, and a new process by its high bits. A forked process has another pid. */
 static uint32_t
 new_session(void)
 {
-    uint32_t session;
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    const uint32_t counts = (1u << P2PI_SESSION_COUNT_BITS) - 1;
 
-    do
-        randombytes_buf(&session, sizeof session);
-    while (session == 0);
-    return session;
+    pthread_once(&once, draw_process_number);
+    return (process_number + (uint32_t)getpid()) << P2PI_SESSION_COUNT_BITS |
+           (1 + __atomic_fetch_add(&sessions_made, 1, __ATOMIC_RELAXED) % counts);
 }
 
 static p2p_status
@@ -204,7 +214,7 @@ p2p_node_destroy(p2p_node **node)
         return;
     p2pi_turns_destroy(&self->turns);
     if (self->driver.link != NULL || self->listed != NULL)
-        p2pi_drive_abandon(&self->driver);
+        p2pi_drive_abandon(&self->driver, P2PI_FINAL_IN_PROCESS);
     if (self->listed != NULL) {
         p2pi_sim_detach(self->driver.simulated.network, self->driver.simulated.rank);
         *self->listed = NULL;

@@ -322,7 +322,7 @@ p2p_node_disconnect(p2p_node *self, double seconds)
     if (st != P2P_OK || (st = check_seconds(seconds, 86400, __func__)) != P2P_OK)
         return st;
     P2PI_TURN(self->turns);
-    p2pi_drive_abandon(&self->driver);
+    p2pi_drive_abandon(&self->driver, P2PI_FINAL);
     if (!self->ended)
         self->pending = 1u << P2P_EVENT_END;
     self->ended = 1;

@@ -147,7 +147,7 @@ p2pi_welcome_read(const uint8_t *bytes, size_t len, p2pi_welcome *out)
 /* ---- payloads that end with a reason */
 
 enum { RUNNING = 1, LATER = 2 }; /* flags of a refusal */
-enum { FINAL = 0x80 };           /* flag in the end of a bye */
+enum { FINAL_SHIFT = 6 };        /* the first byte of a bye has the end, and above it the finality */
 
 static size_t
 write_reason(p2pi_writer *w, const uint8_t *start, const char *reason)
@@ -219,7 +219,7 @@ p2pi_bye_write(uint8_t *out, const p2pi_bye *bye)
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
-    p2pi_write_uint(&w, (uint64_t)bye->end | (bye->final ? FINAL : 0), 1);
+    p2pi_write_uint(&w, (uint64_t)bye->end | (uint64_t)bye->final << FINAL_SHIFT, 1);
     p2pi_write_uint(&w, (uint64_t)-bye->status, 1);
     return write_reason(&w, out, bye->reason);
 }
@@ -230,8 +230,8 @@ p2pi_bye_read(const uint8_t *bytes, size_t len, p2pi_bye *out)
     p2pi_reader r = p2pi_reader_of(bytes, len);
     const int end = (int)p2pi_read_uint(&r, 1);
 
-    out->end = end & ~FINAL;
-    out->final = (end & FINAL) != 0;
+    out->end = end & ((1 << FINAL_SHIFT) - 1);
+    out->final = (p2pi_finality)(end >> FINAL_SHIFT);
     out->status = -(int)p2pi_read_uint(&r, 1);
     if (out->end > P2P_END_LEFT || out->status < P2P_EUSER)
         return p2p_fail(P2P_EPROTO, "bye with end %d and status %d: expected 0 to %d, and %d to 0", out->end,

@@ -71,11 +71,17 @@ typedef struct {
 size_t p2pi_notice_write(uint8_t *out, const p2pi_notice *notice);
 p2p_status p2pi_notice_read(const uint8_t *bytes, size_t len, p2pi_notice *out);
 
+/** Which later sessions of the sender of a bye belong to another run. */
+typedef enum { P2PI_NOT_FINAL, P2PI_FINAL, P2PI_FINAL_IN_PROCESS } p2pi_finality;
+
+/** The sessions of one process differ only in this number of low bits. */
+enum { P2PI_SESSION_COUNT_BITS = 12 };
+
 /** BYE. */
 typedef struct {
     int end, status; /* a p2p_end and a p2p_status */
     char reason[P2PI_REASON_MAX + 1];
-    int final; /* the next session of the sender belongs to another run */
+    p2pi_finality final;
 } p2pi_bye;
 
 size_t p2pi_bye_write(uint8_t *out, const p2pi_bye *bye);

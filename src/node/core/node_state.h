@@ -55,7 +55,7 @@ typedef struct {
     uint16_t attempt;       /* number of the attempt to restore it, counted by the end with the lower rank */
     unsigned char leaving;  /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
     unsigned char was_up;   /* since both ends have started */
-    unsigned char finished; /* its bye was final: it does not return to this run */
+    unsigned char finished; /* the p2pi_finality of its bye; 0: it may return to this run */
     char why[P2PI_WHY];     /* reason why the edge is down */
 } p2pi_edge_state;
 

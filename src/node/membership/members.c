@@ -282,7 +282,7 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
     size_t count = 0;
 
     self->edges[i].leaving = bye->end == P2P_END_LEFT ? P2PI_LEAVES : P2PI_ENDS;
-    self->edges[i].finished = bye->final != 0;
+    self->edges[i].finished = (unsigned char)bye->final;
     self->of[i].bye = (end_report){ bye->end, bye->status, bye->status == P2P_OK ? round : 0 };
     self->paused_at = NAN;
     if (bye->reason[0] && p2pi_doubted(self->node) > 0)

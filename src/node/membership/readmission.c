@@ -46,6 +46,14 @@ send_reason(p2pi_readmission *self, uint32_t session, const char *reason)
     p2pi_outbox_reply(self->outbox, P2PI_REFUSE, bytes, p2pi_refusal_write(bytes, &refusal));
 }
 
+static int
+belongs_to_next_run(const p2pi_node_state *node, size_t i, uint32_t session)
+{
+    if (node->edges[i].finished == P2PI_FINAL_IN_PROCESS)
+        return (session ^ node->sessions[i].number) >> P2PI_SESSION_COUNT_BITS == 0;
+    return node->edges[i].finished != P2PI_NOT_FINAL;
+}
+
 int
 p2pi_readmission_defers(p2pi_readmission *self, const p2pi_node_message *hello, uint64_t received)
 {
@@ -54,7 +62,7 @@ p2pi_readmission_defers(p2pi_readmission *self, const p2pi_node_message *hello, 
 
     if (i == P2PI_NOBODY || session == self->node->sessions[i].number)
         return 0;
-    if (self->node->edges[i].finished)
+    if (belongs_to_next_run(self->node, i, session))
         send_reason(self, session, "it is still in the previous run, which this node has left for good");
     else if (bye_may_follow(self, i, (sighting){ session, received }))
         send_reason(self, session, "an earlier start of this node still takes part in its run");

@@ -155,8 +155,8 @@ struct p2pi_machine {
     struct {                 /* ending.c */
         double requested_at; /* time of the request to stop; NaN: none */
         int leaves;
-        int for_good; /* the node does not return after it has left */
-        int serves; /* the node is the centre of a star, and stays only for its neighbours */
+        p2pi_finality finality; /* of its bye if it leaves */
+        int serves;             /* the node is the centre of a star, and stays only for its neighbours */
         p2p_end reason;
         p2p_status status;
         char *message;

@@ -28,12 +28,12 @@ p2pi_machine_look(const p2pi_machine *self)
 }
 
 /* A node that has failed, or that has ended before its rounds, may return. */
-static int
-is_final(const p2pi_machine *self)
+static p2pi_finality
+finality_of(const p2pi_machine *self)
 {
     if (self->node.phase != P2PI_RUNNING || self->end.status != P2P_OK)
-        return 0;
-    return self->end.reason != P2P_END_LEFT || self->end.for_good || p2pi_ending_has_served(self);
+        return P2PI_NOT_FINAL;
+    return self->end.reason != P2P_END_LEFT || p2pi_ending_has_served(self) ? P2PI_FINAL : self->end.finality;
 }
 
 /* An error of the reader quotes cells, which must not leave the site. */
@@ -43,7 +43,7 @@ static void
 send_bye(p2pi_machine *self)
 {
     const char *message = self->given.is_unreadable ? unreadable : p2pi_machine_look(self).message;
-    p2pi_bye bye = { .end = (int)self->end.reason, .status = self->end.status, .final = is_final(self) };
+    p2pi_bye bye = { .end = (int)self->end.reason, .status = self->end.status, .final = finality_of(self) };
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len;
 
@@ -279,9 +279,9 @@ p2pi_machine_leave(p2pi_machine *self, double now)
 }
 
 void
-p2pi_machine_for_good(p2pi_machine *self)
+p2pi_machine_for_good(p2pi_machine *self, p2pi_finality finality)
 {
-    self->end.for_good = 1;
+    self->end.finality = finality;
 }
 
 p2p_status

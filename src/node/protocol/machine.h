@@ -16,6 +16,7 @@
 #include "collective/pool.h"
 #include "transport/sim/sim_processor.h"
 #include "transport/transport.h"
+#include "wire/control.h"
 
 typedef struct p2pi_machine p2pi_machine;
 
@@ -81,7 +82,7 @@ void p2pi_machine_stop(p2pi_machine *self, double now);
 /** End this node after its current round, or at once before the first round. The other nodes continue. */
 void p2pi_machine_leave(p2pi_machine *self, double now);
 /** Tell the neighbours, when this node leaves, that it does not return. */
-void p2pi_machine_for_good(p2pi_machine *self);
+void p2pi_machine_for_good(p2pi_machine *self, p2pi_finality finality);
 /** As p2p_node_serve. */
 p2p_status p2pi_machine_serve(p2pi_machine *self);
 /** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last message. */

@@ -199,8 +199,8 @@ START_TEST(refusals_and_byes_read_back)
     ck_ok(p2pi_bye_read(bytes, len, &bye));
     ck_assert(bye.end == 3 && bye.final && bye.status == P2P_EDIVERGED && strcmp(bye.reason, "bye") == 0);
     ck_fails(p2pi_bye_read(bytes, 1, &bye), P2P_EPROTO, "too short");
-    bytes[0] = 100;
-    ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "end 100");
+    bytes[0] = 50;
+    ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "end 50");
 }
 END_TEST
 
