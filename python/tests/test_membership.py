@@ -160,7 +160,7 @@ def test_a_node_that_joins_gets_the_present_constants():
             train(model, optimizer, swarm.rank, [0])
             if optimizer.round > 1:
                 changed.set()
-        optimizer.leave()
+        optimizer._connection.replica.node.suspend()
         return first
 
     swarm = exact_swarm(3)
