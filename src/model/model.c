@@ -107,7 +107,9 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
         p2pi_predictor_unscale(&self->predictor, &schema);
     if (training->columns != NULL && (st = name_columns(&schema, training->columns)) != P2P_OK)
         return st;
-    if ((self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL, training)) == NULL)
+    self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL,
+                                       data != NULL ? data->differences : NULL, training);
+    if (self->document == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for the model");
     return predicts ? p2pi_model_decode(self) : P2P_OK;
 }

@@ -1,8 +1,5 @@
 #include "model/model_encode.h"
 
-#include "data/dataset.h"
-#include "data/differences.h"
-
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -186,13 +183,13 @@ sites_json(const p2p_training *t, const p2p_schema *schema)
 }
 
 static json_t *
-warnings_json(const p2p_data *data)
+warnings_json(const p2pi_differences *differences, const p2p_schema *schema)
 {
     json_t *list = json_array();
     char text[P2PI_NOTICE_MAX];
 
-    for (size_t i = 0; data != NULL && data->differences != NULL && i < data->differences->count; i++)
-        if (p2pi_differences_explain(data->differences, i, &data->schema, text))
+    for (size_t i = 0; differences != NULL && i < differences->count; i++)
+        if (p2pi_differences_explain(differences, i, schema, text))
             json_array_append_new(list, text_json(text));
     return list;
 }
@@ -220,7 +217,8 @@ needs_npz(const p2pi_predictor *model, const p2p_schema *schema)
 }
 
 json_t *
-p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p2p_training *training)
+p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p2pi_differences *differences,
+                  const p2p_training *training)
 {
     json_t *all =
         json_pack("{s:s, s:o, s:o, s:s}", "format", P2PI_MODEL_FORMAT, "problem", text_json(training->problem),
@@ -234,7 +232,7 @@ p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p
         failed |= json_object_update_new(all, schema_json(schema));
     }
     failed |= json_object_update_new(all, sites_json(training, schema));
-    failed |= json_object_set_new(all, "warnings", warnings_json(data));
+    failed |= json_object_set_new(all, "warnings", warnings_json(differences, schema));
     failed |= json_object_update_new(all, end_json(training));
     if (!failed)
         return all;
