@@ -57,13 +57,13 @@ describe() {
         --problem logistic:lambda=0.01,intercept=yes,weights=samples "$@" >hints 2>&1 &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/|" swarm/swarm.yaml
 }
-# sites STATUS: start all sites as the unit of systemd does, and wait for this status of each.
+# sites STATUS [RANKS]: start the sites as the unit of systemd does, and wait for this status of each.
 sites() {
     rm -f ./?/model.json
     pids=
-    for rank in 0 1 2; do
+    for rank in ${2:-0 1 2}; do
         (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --rank $rank --output . --checkpoint saved \
-            --certificate ../swarm/node-$rank.cert_secret --resume-if-any >log 2>&1) &
+            --certificate ../swarm/node-$rank.cert_secret --resume-if-any --allow-missing >log 2>&1) &
         pids="$pids $!" started="$started $!"
     done
     for pid in $pids; do
@@ -117,4 +117,12 @@ all_rounds() {
     done
 }
 check "a run that has done all its rounds writes the same files again" all_rounds
+
+# New sums would give another scaling and other weights.
+without_a_site() {
+    scaling=$(model columns) && describe --rounds 60 &&
+        awk '/^    (signing-)?key:/ && ++seen[$1] == 3 { next } 1' swarm/swarm.yaml >edited && mv edited swarm/swarm.yaml &&
+        sites 0 "0 1" && said 1/log "resumes from round 30" && is "$(model columns)" "$scaling" columns
+}
+check "sites keep their pooled sums if the key of another site is removed" without_a_site
 plan
