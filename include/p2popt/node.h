@@ -299,6 +299,8 @@ P2P_API p2p_status p2p_node_open(p2p_node **out, const char *swarm_file, const c
  * A neighbour counts as failed after round-timeout without a message, and the run continues. Denormals
  * are flushed to zero on this thread during the call.
  *
+ * If a callback fails, or its gradient is not finite, only this node fails. A divergence ends all nodes.
+ *
  * Some problems compute with BLAS, whose number of threads belongs to the program. With one thread, such as after
  * openblas_set_num_threads(1), several nodes do not slow each other down, and results are equal on all machines.
  *

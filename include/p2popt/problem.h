@@ -130,7 +130,8 @@ P2P_API void p2p_problem_layers(const p2p_problem *self, size_t *count, const p2
 /**
  * g = gradient of f_i over the samples idx[0 .. count) (NULL: all); a sample may occur more than once.
  *
- * @return P2P_OK; P2P_EDIVERGED (not finite: the message names layer and index); P2P_EINVAL; a callback's status.
+ * @return P2P_OK; P2P_EDIVERGED (not finite: the message names layer and index); P2P_EUSER instead, if a callback
+ *         has given such a gradient although |x|^2 is finite; P2P_EINVAL; a callback's status.
  */
 P2P_API p2p_status p2p_problem_grad(p2p_problem *self, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
 /** f_i(x) over the samples idx (NULL: all); infinite where it overflows. P2P_ENOTSUP if the problem has no value. */

@@ -131,8 +131,10 @@ p2pi_engine_explain(const p2pi_engine *self, p2p_status st)
 {
     if (st != P2P_EDIVERGED)
         return st;
-    if (self->gradients.unchecked) /* if the gradient is the cause, this message names the entry */
-        p2pi_problem_check_grad(self->gradients.problem, p2p_view_of(self->gradients.g));
+    /* If the gradient is the cause, this message names the entry. */
+    if (self->gradients.unchecked && p2pi_problem_check_grad(self->gradients.problem, p2pi_engine_iterate(self),
+                                                             p2p_view_of(self->gradients.g)) == P2P_EUSER)
+        return P2P_EUSER;
     return p2pi_fail_context(
         st, "diverged in round %u with %s%s", (unsigned)self->at.round, p2pi_engine_parameters(self),
         p2pi_first_part(self)->context.step > 0 || !(p2pi_first_part(self)->uses & P2PI_USES_ROOT)

@@ -96,12 +96,12 @@ compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
 
 /* In a stage, each of several parts checks its entries just before it uses them, so they are loaded only once. */
 static p2p_status
-check(p2pi_gradients *self, const p2pi_parts *parts)
+check(p2pi_gradients *self, const p2pi_parts *parts, p2p_view x)
 {
     self->unchecked = parts->count > 1 && parts->at[0]->stage != NULL;
     for (size_t i = 0; i < parts->count; i++)
         parts->at[i]->unchecked = self->unchecked;
-    return self->unchecked ? P2P_OK : p2pi_problem_check_grad(self->problem, p2p_view_of(self->g));
+    return self->unchecked ? P2P_OK : p2pi_problem_check_grad(self->problem, x, p2p_view_of(self->g));
 }
 
 /* A method may have used g as scratch memory. Pages that are only read cost no memory. */
@@ -126,7 +126,7 @@ p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn 
     if (p2p_problem_flags(self->problem) & P2P_PROBLEM_ZERO)
         return restore_zero(self->g);
     if (self->final == NULL)
-        return (st = compute(self, m, at)) == P2P_OK ? check(self, parts) : st;
+        return (st = compute(self, m, at)) == P2P_OK ? check(self, parts, at) : st;
     if (m->sample_count > 0)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\" chooses single samples: it needs a problem, not an own loop",
                         m->setting->method);

@@ -3,6 +3,9 @@
 
 #include "base/fail.h"
 
+#include <float.h>
+#include <math.h>
+
 p2p_status
 p2pi_call_shape(const p2p_problem *self, const char *what, size_t dim, p2p_dtype type)
 {
@@ -28,8 +31,15 @@ p2pi_call_samples(const p2p_problem *self, const size_t *idx, size_t count)
     return P2P_OK;
 }
 
+/* A built-in problem has finite data, so only its point can be the cause. A point diverges if its square overflows. */
+static int
+is_fault_of_program(const p2p_problem *self, p2p_view x)
+{
+    return self->vt == NULL && p2p_vec_norm2(x) < sqrt(x.type == P2P_F64 ? DBL_MAX : FLT_MAX);
+}
+
 p2p_status
-p2pi_call_finite(const p2p_problem *self, const char *what, p2p_view g)
+p2pi_call_finite(const p2p_problem *self, const char *what, p2p_view x, p2p_view g)
 {
     size_t i = p2p_vec_first_nonfinite(g), l;
 
@@ -37,6 +47,9 @@ p2pi_call_finite(const p2p_problem *self, const char *what, p2p_view g)
         return P2P_OK;
     for (l = self->layer_count - 1; self->layers[l].offset > i; l--)
         continue;
+    if (is_fault_of_program(self, x))
+        return p2p_fail(P2P_EUSER, "problem \"%s\": %s in layer %s, index %zu, is not finite at a point of norm %.3g",
+                        self->spec, what, self->layers[l].name, i - self->layers[l].offset, p2p_vec_norm2(x));
     return p2p_fail(P2P_EDIVERGED, "problem \"%s\": %s in layer %s, index %zu, is not finite: the iterates diverge",
                     self->spec, what, self->layers[l].name, i - self->layers[l].offset);
 }

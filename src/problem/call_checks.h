@@ -12,8 +12,8 @@
 p2p_status p2pi_call_shape(const p2p_problem *self, const char *what, size_t dim, p2p_dtype type);
 /** idx names samples that exist; NULL stands for all. P2P_EINVAL. */
 p2p_status p2pi_call_samples(const p2p_problem *self, const size_t *idx, size_t count);
-/** P2P_EDIVERGED with the layer and index of the first entry that is no number. */
-p2p_status p2pi_call_finite(const p2p_problem *self, const char *what, p2p_view g);
+/** Check the result g of a call at x. P2P_EDIVERGED or P2P_EUSER, as in p2p_problem_grad. */
+p2p_status p2pi_call_finite(const p2p_problem *self, const char *what, p2p_view x, p2p_view g);
 /** P2P_ENOTSUP: the problem offers no "what". */
 p2p_status p2pi_call_lacks(const p2p_problem *self, const char *what);
 /** What a user's callback returned, named if it failed. */

@@ -167,7 +167,7 @@ p2p_problem_hvp(p2p_problem *self, p2p_view x, p2p_view v, p2p_vec h)
     if (self->vt == NULL && self->user.hvp != NULL) {
         if ((st = P2PI_CALL_USER(self, hvp, x, v, h)) != P2P_OK)
             return st;
-        return p2pi_call_finite(self, "the Hessian product", p2p_view_of(h));
+        return p2pi_call_finite(self, "the Hessian product", x, p2p_view_of(h));
     }
     if (self->vt == NULL || self->vt->hvp == NULL)
         return p2pi_call_lacks(self, "Hessian product");
@@ -177,5 +177,5 @@ p2p_problem_hvp(p2p_problem *self, p2p_view x, p2p_view v, p2p_vec h)
     self->vt->hvp(self, p2pi_call_entries(x, self->x), p2pi_call_entries(v, scratch), computed);
     p2pi_call_deliver(self, h, computed);
     free(scratch);
-    return p2pi_call_finite(self, "the Hessian product", p2p_view_of(h));
+    return p2pi_call_finite(self, "the Hessian product", x, p2p_view_of(h));
 }

@@ -32,9 +32,9 @@ p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, si
 }
 
 p2p_status
-p2pi_problem_check_grad(const p2p_problem *self, p2p_view g)
+p2pi_problem_check_grad(const p2p_problem *self, p2p_view x, p2p_view g)
 {
-    return p2pi_call_finite(self, self->flags & P2P_PROBLEM_GAME ? "the operator" : "the gradient", g);
+    return p2pi_call_finite(self, self->flags & P2P_PROBLEM_GAME ? "the operator" : "the gradient", x, g);
 }
 
 p2p_status
@@ -42,7 +42,7 @@ p2p_problem_grad(p2p_problem *self, p2p_view x, const size_t *idx, size_t count,
 {
     const p2p_status st = p2pi_problem_unchecked_grad(self, x, idx, count, g);
 
-    return st == P2P_OK ? p2pi_problem_check_grad(self, p2p_view_of(g)) : st;
+    return st == P2P_OK ? p2pi_problem_check_grad(self, x, p2p_view_of(g)) : st;
 }
 
 p2p_status

@@ -8,6 +8,7 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { WAKE_TICK = P2PI_SIM_WAKE, WAKE_STEP };
 
@@ -54,7 +55,11 @@ p2pi_honest_status(const p2pi_machine *machine)
 {
     const p2pi_machine_state state = p2pi_machine_look(machine);
 
-    return state.status == P2P_OK || state.is_byzantine ? P2P_OK : p2p_fail(state.status, "%s", state.message);
+    if (state.status == P2P_OK || state.is_byzantine)
+        return P2P_OK;
+    p2p_fail(state.status, "%s", state.message);
+    return strncmp(state.message, "node ", 5) == 0 ? state.status
+                                                   : p2pi_fail_context(state.status, "node %u", state.rank);
 }
 
 /* ---- starting a node */

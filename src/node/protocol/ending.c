@@ -13,6 +13,7 @@ p2pi_machine_look(const p2pi_machine *self)
     const int is_byzantine = self->given.attack != NULL;
 
     return (p2pi_machine_state){
+        .rank = self->node.rank,
         .round = self->node.round,
         .started = self->node.phase >= P2PI_RUNNING,
         .listens = self->mode->asynchronous,

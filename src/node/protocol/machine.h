@@ -103,6 +103,7 @@ p2p_status p2pi_machine_save(p2pi_machine *self, const char *path, int untouched
 /* ---- state */
 
 typedef struct {
+    uint32_t rank;
     uint32_t round;   /* number of complete rounds */
     int started;      /* the rounds have begun */
     int listens;      /* the method has no common rounds, so the driver must pass received packets after every step */

@@ -366,7 +366,7 @@ START_TEST(an_infinite_gradient_in_a_chunk_is_named_in_its_round)
     ck_ok(start_in_chunks(&one, on("ring", rows[_i][0], rows[_i][1]), 1));
     ck_assert_uint_eq(p2pi_engine_traits_of(one.engines[0])->messages, CHUNKS);
     spoilt = INFINITY;
-    ck_fails(lockstep_round(&one, 0), P2P_EDIVERGED, "the gradient in layer w, index 3, is not finite");
+    ck_fails(lockstep_round(&one, 0), P2P_EUSER, "the gradient in layer w, index 3, is not finite");
 }
 END_TEST
 

@@ -110,6 +110,47 @@ START_TEST(too_few_vectors_wait_for_a_return)
 }
 END_TEST
 
+/* ---- a gradient that is not finite */
+
+static int calls; /* of the gradient of node 2 */
+
+static p2p_status
+sensor_gradient(void *rank, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    const int fails = (size_t)rank == 2 && ++calls == 100;
+
+    (void)idx, (void)count;
+    for (size_t i = 0; i < x.dim; i++)
+        p2p_vec_set(g, i, fails ? NAN : p2p_vec_get(x, i) - (double)(size_t)rank);
+    return P2P_OK;
+}
+
+static p2p_status
+sensor_of(void *user, size_t rank, p2p_problem **problem)
+{
+    static const p2p_layer layers[] = { { "a", 1, 1, 0, 0 }, { "b", SWARM_DIM - 1, 1, 0, 0 } };
+    const p2p_problem_vt f = {
+        .size = sizeof f, .layers = layers, .layer_count = 2, .grad = sensor_gradient, .smoothness = 1, .convexity = 1
+    };
+
+    (void)user;
+    return p2p_problem_callback(problem, &f, (void *)rank, P2P_F64);
+}
+
+START_TEST(a_bad_gradient_fails_only_its_node)
+{
+    calls = 0;
+    start(4, sensor_of, KEYS("rounds=600", _i ? "part=8" : "part=0"));
+    run_until(100);
+    ck_fails(p2pi_sim_run_status(run), P2P_EUSER, "node 2: problem \"callback\": the gradient in layer a");
+    ck_assert_ptr_null(strstr(p2p_last_error(), "smaller steps"));
+    ck_assert_int_eq(out.end[2], P2P_END_FAILED);
+    ck_assert_int_eq(out.end[0], P2P_END_ROUNDS);
+    ck_assert_uint_eq(out.failed[0], 1 << 2);
+    ck_assert_double_eq_tol(out.x[0][0], (0 + 1 + 3) / 3.0, 1e-6);
+}
+END_TEST
+
 Suite *
 members_suite(void)
 {
@@ -121,6 +162,7 @@ members_suite(void)
     tcase_add_loop_test(tc, a_restarted_node_revives_no_other_node, 0, 2);
     tcase_add_loop_test(tc, too_few_vectors_fail_the_run, 0, 2 * COUNT(robust));
     tcase_add_loop_test(tc, too_few_vectors_wait_for_a_return, 0, COUNT(robust));
+    tcase_add_loop_test(tc, a_bad_gradient_fails_only_its_node, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
 }
