@@ -14,6 +14,7 @@ libcore_la_SOURCES += \
 	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \
 	%D%/agreement/optimality.c %D%/agreement/optimality.h \
 	%D%/agreement/option_changes.c %D%/agreement/option_changes.h \
+	%D%/agreement/roster.c %D%/agreement/roster.h \
 	%D%/agreement/start_values.c %D%/agreement/start_values.h \
 	%D%/agreement/stop_notice.c %D%/agreement/stop_notice.h \
 	%D%/agreement/termination.c %D%/agreement/termination.h \

@@ -11,7 +11,7 @@ typedef struct {
     p2p_text name, topology, mixing, method, compressor, granularity, layer, aggregator, channel, problem, data,
         shard;
     int64_t part, threads, batch, shuffle, search, dtype, state, seed, rounds, security, zstd, report_every,
-        digest_every;
+        digest_every, min_nodes;
     double tolerance, round_timeout, round_timeout_most, connect_timeout, return_timeout;
 } p2pi_description;
 

@@ -101,33 +101,42 @@ find_vacant(p2pi_layout *self, const p2p_swarm *swarm)
     return P2P_OK;
 }
 
-/* Breadth first. */
+size_t
+p2pi_layout_tree(const p2p_topology *topology, const unsigned char *missing, uint32_t *parent, uint32_t *queue)
+{
+    size_t head = 0, tail = 0;
+    uint32_t root = 0;
+
+    memset(parent, 0xff, p2p_topology_size(topology) * sizeof *parent);
+    while (missing[root])
+        root++;
+    parent[root] = root;
+    queue[tail++] = root;
+    while (head < tail) {
+        uint32_t i = queue[head++];
+        p2p_neighbourhood near = p2p_topology_at(topology, i);
+
+        for (size_t e = 0; e < near.degree; e++)
+            if (parent[near.peers[e]] == P2PI_CUT_OFF && !missing[near.peers[e]]) {
+                parent[near.peers[e]] = i;
+                queue[tail++] = near.peers[e];
+            }
+    }
+    return tail;
+}
+
 static p2p_status
 grow_tree(p2pi_layout *self)
 {
-    size_t n = p2p_topology_size(self->topology), head = 0, tail = 0;
-    uint32_t *queue = calloc(n, sizeof *queue), root = 0;
+    const size_t n = p2p_topology_size(self->topology);
+    uint32_t *queue = calloc(n, sizeof *queue);
 
     self->parent = malloc(n * sizeof *self->parent);
     if (queue == NULL || self->parent == NULL) {
         free(queue);
         return p2pi_fail_memory("swarm", n * sizeof *queue);
     }
-    memset(self->parent, 0xff, n * sizeof *self->parent);
-    while (self->vacant[root])
-        root++;
-    self->parent[root] = root;
-    queue[tail++] = root;
-    while (head < tail) {
-        uint32_t i = queue[head++];
-        p2p_neighbourhood near = p2p_topology_at(self->topology, i);
-
-        for (size_t e = 0; e < near.degree; e++)
-            if (self->parent[near.peers[e]] == P2PI_CUT_OFF && !self->vacant[near.peers[e]]) {
-                self->parent[near.peers[e]] = i;
-                queue[tail++] = near.peers[e];
-            }
-    }
+    p2pi_layout_tree(self->topology, self->vacant, self->parent, queue);
     free(queue);
     return P2P_OK;
 }

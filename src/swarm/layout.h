@@ -20,4 +20,11 @@ typedef struct {
 p2p_status p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm);
 void p2pi_layout_destroy(p2pi_layout **self);
 
+/**
+ * Make such a tree of the nodes that are not missing, and return the number of its nodes. At least one node must be
+ * present. The three arrays have an entry for each node, and `queue` is scratch.
+ */
+size_t p2pi_layout_tree(const p2p_topology *topology, const unsigned char *missing, uint32_t *parent,
+                        uint32_t *queue);
+
 #endif

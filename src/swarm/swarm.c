@@ -77,6 +77,9 @@ static const p2p_option keys[] = {
       "time to wait for neighbours at the start, or if none is left", offsetof(p2pi_description, connect_timeout) },
     { "return-timeout", P2P_OPT_TIME, "0", "0", "7d", "time that a tolerance waits for nodes that are absent",
       offsetof(p2pi_description, return_timeout) },
+    { "min-nodes", P2P_OPT_INT, "0", "0", "10000",
+      "nodes that suffice to begin, more than half; the others join later. 0: all",
+      offsetof(p2pi_description, min_nodes) },
     { "security", P2P_OPT_CHOICE, "curve", "curve|none|insecure", NULL,
       "curve: encrypted, members only; none: open, on this machine only; insecure: open anywhere",
       offsetof(p2pi_description, security) },
@@ -407,6 +410,26 @@ p2pi_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank)
     return p2p_fail(P2P_EREFUSED, "key %.40s: no node of the swarm description has it", key);
 }
 
+/* In a robust swarm, each node counts its own neighbours, and does without at most f of them. */
+static p2p_status
+check_min_nodes(const p2p_swarm *self)
+{
+    const size_t nodes = p2p_swarm_size(self), given = (size_t)self->values.min_nodes, f = p2p_swarm_tolerated(self);
+    const size_t diameter = self->layout->figures.diameter;
+    const size_t least = f > 0 && 2 * f < nodes ? nodes - f : nodes / 2 + 1;
+
+    if (given == 0 || given == nodes)
+        return P2P_OK;
+    if (given < least || given > nodes)
+        return p2p_fail(P2P_EINVAL, "min-nodes %zu: expected %zu to %zu, because %s", given, least, nodes,
+                        f > 0 ? "a robust swarm begins without at most f nodes"
+                              : "two halves must not begin two runs");
+    if (f > 0 && diameter > 1 && (diameter > 2 || p2p_topology_edges(self->layout->topology) >= nodes))
+        return p2p_fail(P2P_EINVAL, "min-nodes %zu with aggregator %s: expected topology complete or star", given,
+                        self->values.aggregator.s);
+    return P2P_OK;
+}
+
 p2p_status
 p2pi_swarm_layout(p2p_swarm *self)
 {
@@ -414,8 +437,11 @@ p2pi_swarm_layout(p2p_swarm *self)
 
     if (self->layout != NULL)
         return P2P_OK;
-    st = p2pi_idle_options_check("description", &description_entry, &self->values);
-    return st == P2P_OK ? p2pi_layout_new(&self->layout, self) : st;
+    if ((st = p2pi_idle_options_check("description", &description_entry, &self->values)) != P2P_OK ||
+        (st = p2pi_layout_new(&self->layout, self)) != P2P_OK || (st = check_min_nodes(self)) == P2P_OK)
+        return st;
+    p2pi_layout_destroy(&self->layout);
+    return p2pi_swarm_blame(self, "min-nodes", st);
 }
 
 p2p_status

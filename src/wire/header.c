@@ -37,6 +37,7 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_COLUMNS] = "columns",
     [P2PI_MISSING] = "missing",
     [P2PI_STOP] = "stop",
+    [P2PI_ROSTER] = "roster",
 };
 
 const char *

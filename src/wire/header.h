@@ -49,6 +49,7 @@ typedef enum {
     P2PI_COLUMNS,    /* names, levels and sums of the columns (node/agreement/column_statistics.h) */
     P2PI_MISSING,    /* flooded: unconfirmed notice that a node was missing (node/membership/missing.h) */
     P2PI_STOP,       /* flooded: a node was asked to stop the swarm (node/agreement/stop_notice.h) */
+    P2PI_ROSTER,     /* the nodes that begin the run (node/agreement/roster.h) */
     P2PI_KIND_END
 } p2pi_kind;
 

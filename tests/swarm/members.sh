@@ -68,4 +68,28 @@ attacker_is_left_out() {
         awk '{ print; exit ($1 - $3) ^ 2 + ($2 - $3) ^ 2 > 1e-16 }'
 }
 check "p2popt run measures the rows of the honest nodes" attacker_is_left_out
+
+# Node 1 comes when the others are in their rounds.
+problem=elastic-net:l1=0.05,l2=0.1,weights=samples
+begins_without_one() {
+    describe --min-nodes 3 --return-timeout 600 "$@" || return 1
+    for rank in 0 2 3; do node $rank; done
+    wait_for 60 grep -q 'the rounds begin' site0/log && node 1
+}
+late_site_joins() {
+    begins_without_one "$@" && finishes 0 1 2 3 && contributed 0 "true true true true"
+}
+table 0 60 || exit 99
+check "a late site joins a star" late_site_joins --topology star --method diana
+check "a late site joins a complete graph" late_site_joins --topology complete --method diana
+problem=logistic:lambda=0.5,weights=samples
+check "a late site joins a ring" late_site_joins --topology ring --method cold
+
+# late_site_refuses TEXT: the others do not fail with it.
+late_site_refuses() {
+    begins_without_one --topology ring --method cold && ends $pid1 60 && is "$status" 1 status && said site1/log "$1" &&
+        ! has_ended $pid0 && table 1 30 && node 1 && finishes 0 1 2 3
+}
+table 1 30 10 && check "a late site with a much larger L does not join" late_site_refuses "node 1 cannot join"
+table 1 30 1 c && check "a late site with a new level does not join" late_site_refuses '"c"'
 plan

@@ -159,8 +159,8 @@ p2pi_start_values_take(p2pi_start_values *self, const p2pi_node_message *message
         return p2pi_proposals_take(self->proposals, message);
     if (p2pi_agree_read(message->payload, h->payload, &phase, &numbers) != P2P_OK)
         return P2PI_INVALID;
-    if (p2pi_is_vacant(node, message->from))
-        return P2PI_NO_CHANGE; /* it joins when the rounds have begun */
+    if (p2pi_joins_later(node, message->from) || p2pi_is_late(node, node->rank))
+        return P2PI_NO_CHANGE;
     if (h->kind == P2PI_AGREE ? !p2pi_tree_is_child(node, message->from) : message->from != p2pi_tree_parent(node))
         return p2pi_because(P2PI_INVALID, "%s from the wrong side of the tree", p2pi_kind_name(h->kind));
     if (h->kind == P2PI_AGREE)
@@ -183,12 +183,10 @@ p2pi_start_values_welcome(p2pi_start_values *self, size_t i, const p2pi_welcome 
     return 1;
 }
 
-/* Step sizes follow from the largest L of the nodes that began. A node that joins may have a larger one. */
 p2p_status
 p2pi_start_values_join(p2pi_start_values *self, unsigned phase, const p2pi_numbers *own)
 {
     p2pi_numbers *result = &self->results.agreed[phase];
-    const double *v = result->values;
 
     if (self->proposals != NULL) {
         *result = p2pi_proposals_result(self->proposals, phase, own);
@@ -197,11 +195,5 @@ p2pi_start_values_join(p2pi_start_values *self, unsigned phase, const p2pi_numbe
     if (result->count != own->count)
         return p2p_fail(P2P_EPROTO, "node %u: a welcome with %zu numbers, expected %zu", self->node->rank,
                         result->count, own->count);
-    if (phase == 0 && self->proposals == NULL && v[P2PI_AGREED_UNKNOWN] <= 0 &&
-        own->values[P2PI_AGREED_L] > 1.01 * v[P2PI_AGREED_L])
-        p2pi_node_log(self->node, 1,
-                      "the data of this node have L = %.3g, but the automatic step size was chosen for L = %.3g and "
-                      "may be too large; set step to choose it yourself",
-                      own->values[P2PI_AGREED_L], v[P2PI_AGREED_L]);
     return P2P_OK;
 }

@@ -7,28 +7,34 @@
 
 /* ---- the tree */
 
+static const uint32_t *
+parents(const p2pi_node_state *node)
+{
+    return node->roster != NULL ? node->roster : node->layout->parent;
+}
+
 int
 p2pi_tree_is_root(const p2pi_node_state *node)
 {
-    return node->layout->parent[node->rank] == node->rank;
+    return parents(node)[node->rank] == node->rank;
 }
 
 size_t
 p2pi_tree_parent(const p2pi_node_state *node)
 {
-    return p2pi_neighbour_of(node, node->layout->parent[node->rank]);
+    return p2pi_neighbour_of(node, parents(node)[node->rank]);
 }
 
 int
 p2pi_tree_is_child(const p2pi_node_state *node, size_t i)
 {
-    return node->layout->parent[node->near.peers[i]] == node->rank;
+    return parents(node)[node->near.peers[i]] == node->rank;
 }
 
 int
 p2pi_tree_is_below(const p2pi_node_state *node, uint32_t rank, size_t i)
 {
-    const uint32_t *parent = node->layout->parent, child = node->near.peers[i];
+    const uint32_t *parent = parents(node), child = node->near.peers[i];
 
     while (rank != child && parent[rank] != rank && parent[rank] != P2PI_CUT_OFF)
         rank = parent[rank];

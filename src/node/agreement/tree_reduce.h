@@ -1,7 +1,7 @@
 /*
- * A reduction over the spanning tree of the layout. Each node waits for a contribution of each child, and combines them
- * with its own value. It sends the combination to its parent. The combination at the root is the result, which
- * therefore also proves that every node is there.
+ * A reduction over the spanning tree of the layout or the roster. Each node waits for a contribution of each child,
+ * and combines them with its own value. It sends the combination to its parent. The combination at the root is the
+ * result, which therefore also proves that every node of the tree is there.
  *
  * A contribution is a string of bytes. The caller checks it, and sends and repeats the messages.
  */

@@ -101,6 +101,7 @@ typedef struct {
     /* written by one component each */
     const p2pi_edge_state *edges; /* members.c */
     const p2pi_session *sessions; /* handshake.c */
+    const uint32_t *roster;       /* roster.c: replaces layout->parent; NULL: the swarm begins with all nodes */
     p2pi_connectivity graph;      /* link_state.c */
     unsigned waiting;  /* failure_detector.c: length of the queue of nodes whose rounds wait for this node */
     uint64_t *ignored; /* quorum.c: by neighbour, a bit for each kind of claim that was logged */
@@ -154,6 +155,20 @@ static inline int
 p2pi_is_vacant(const p2pi_node_state *node, size_t i)
 {
     return node->layout->vacant[node->near.peers[i]];
+}
+
+/** Returns 1 if a roster is needed, and the node with this rank is not on it, or not yet. */
+static inline int
+p2pi_is_late(const p2pi_node_state *node, uint32_t rank)
+{
+    return node->roster != NULL && node->roster[rank] == P2PI_CUT_OFF;
+}
+
+/** Returns 1 if the neighbour has no part in the start. It can join when the rounds have begun. */
+static inline int
+p2pi_joins_later(const p2pi_node_state *node, size_t i)
+{
+    return p2pi_is_vacant(node, i) || p2pi_is_late(node, node->near.peers[i]);
 }
 
 /**

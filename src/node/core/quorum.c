@@ -48,13 +48,31 @@ p2pi_quorum_ignore(const p2pi_node_state *node, size_t i, p2pi_kind kind, const 
     p2pi_node_log(node, 1, "node %u reports %s; this is not confirmed, and is ignored", node->near.peers[i], claim);
 }
 
+int
+p2pi_quorum_allows_late(const p2pi_node_state *node)
+{
+    return node->values->min_nodes > 0 && (size_t)node->values->min_nodes < p2p_swarm_size(node->swarm);
+}
+
+size_t
+p2pi_quorum_dispensable(const p2pi_node_state *node)
+{
+    const size_t spare = p2p_swarm_size(node->swarm) - (size_t)node->values->min_nodes;
+
+    return spare < p2pi_doubted(node) ? spare : p2pi_doubted(node);
+}
+
 /* The node at the head of a queue must give up first. Otherwise the nodes that wait for it would drop an honest node. */
 static double
 wait_seconds(const p2pi_node_state *node)
 {
     const p2pi_description *v = node->values;
 
-    return node->waiting > 0 ? 0 : fmin(2 * fmax(v->round_timeout, v->round_timeout_most), v->connect_timeout);
+    if (node->waiting > 0)
+        return 0;
+    if (!p2pi_quorum_allows_late(node))
+        return v->connect_timeout;
+    return fmin(2 * fmax(v->round_timeout, v->round_timeout_most), v->connect_timeout);
 }
 
 int
@@ -68,7 +86,7 @@ p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since)
 int
 p2pi_quorum_excuses(const p2pi_node_state *node, size_t i)
 {
-    return p2pi_is_vacant(node, i) || (p2pi_doubted(node) > 0 && node->edges[i].standing >= P2PI_DEPARTED);
+    return p2pi_joins_later(node, i) || (p2pi_doubted(node) > 0 && node->edges[i].standing >= P2PI_DEPARTED);
 }
 
 int

@@ -186,6 +186,8 @@ add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2p_data *dat
         return st;
     if ((st = p2pi_hello_add(hello, "rounds", "%lld", (long long)v->rounds)) != P2P_OK)
         return st;
+    if (v->min_nodes > 0 && (st = p2pi_hello_add(hello, "min-nodes", "%lld", (long long)v->min_nodes)) != P2P_OK)
+        return st;
     if (v->digest_every > 0 &&
         (st = p2pi_hello_add(hello, "digest-every", "%lld", (long long)v->digest_every)) != P2P_OK)
         return st;

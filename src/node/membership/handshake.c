@@ -198,9 +198,13 @@ count_missing(const p2pi_handshake *self)
 int
 p2pi_handshake_complete(p2pi_handshake *self)
 {
+    const p2pi_node_state *node = self->node;
+    const size_t missing = count_missing(self);
+
     if (isnan(self->waits_since))
-        self->waits_since = self->node->now;
-    return !p2pi_quorum_waits(self->node, count_missing(self), &self->waits_since);
+        self->waits_since = node->now;
+    return !p2pi_quorum_waits(node, missing, &self->waits_since) && missing <= p2pi_quorum_dispensable(node) &&
+           !p2pi_is_late(node, node->rank);
 }
 
 static void
@@ -216,7 +220,8 @@ list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
                              endpoint ? " at " : "", endpoint ? endpoint : "", why[0] ? why : "no answer");
     }
     if (text[0] == '\0')
-        p2pi_text_append(text, P2PI_WHY_ALL, "the columns of other sites");
+        p2pi_text_append(text, P2PI_WHY_ALL,
+                         p2pi_is_late(node, node->rank) ? "distant nodes" : "the columns of other sites");
 }
 
 /* A neighbour that has completed all its handshakes has begun the agreement, in which silence counts as a failure. */
@@ -253,7 +258,9 @@ p2pi_handshake_wait(p2pi_handshake *self, double started)
     const p2pi_node_state *node = self->node;
     const double waited = node->now - started;
     const double timeout =
-        node->tolerated == 0 || count_missing(self) > p2pi_doubted(node) ? node->values->connect_timeout : INFINITY;
+        node->tolerated == 0 || node->roster != NULL || count_missing(self) > p2pi_quorum_dispensable(node)
+            ? node->values->connect_timeout
+            : INFINITY;
     char missing[P2PI_WHY_ALL] = "";
 
     if (node->now - fmax(self->heartbeat_at, started) >= fmin(node->values->round_timeout / 4, 1))

@@ -41,7 +41,7 @@ p2pi_change p2pi_handshake_welcome(p2pi_handshake *self, const p2pi_node_message
  * because f + 1 do and this one is `running` its rounds.
  */
 p2p_status p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running);
-/** Returns 1 if the node need not wait for further handshakes (quorum.h). */
+/** Returns 1 if the node is among those that begin, and need not wait for further handshakes (quorum.h). */
 int p2pi_handshake_complete(p2pi_handshake *self);
 /** Call this at each tick until all handshakes are complete. P2P_ETIMEDOUT: connect-timeout has passed. */
 p2p_status p2pi_handshake_wait(p2pi_handshake *self, double started);

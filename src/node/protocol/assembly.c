@@ -36,6 +36,13 @@ take_filter(p2pi_machine *self, const p2p_node_config *config)
     return st;
 }
 
+/* A Byzantine node could forge a roster. Sites that pool their columns trust each other until the rounds begin. */
+static int
+needs_roster(const p2pi_machine *self)
+{
+    return p2pi_quorum_allows_late(&self->node) && (self->node.tolerated == 0 || self->given.scan != NULL);
+}
+
 /* A node that attacks vectors does not pack them, so that its link can change their bytes. */
 static p2p_status
 make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_settings *settings)
@@ -65,6 +72,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
         (self->given.scan != NULL && (self->column_statistics = p2pi_column_statistics_new(node, outbox)) == NULL) ||
         (node->tolerated > 0 && (self->stalls = p2pi_stalls_new(node)) == NULL) ||
         (self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept)) == NULL ||
+        (needs_roster(self) && (self->roster = p2pi_roster_new(node, outbox, &node->roster)) == NULL) ||
         (self->start_values = p2pi_start_values_new(node, outbox)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
     if (self->given.attack != NULL)

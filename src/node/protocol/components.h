@@ -30,6 +30,7 @@
 #include "node/agreement/model_transfer.h"
 #include "node/agreement/optimality.h"
 #include "node/agreement/option_changes.h"
+#include "node/agreement/roster.h"
 #include "node/agreement/start_values.h"
 #include "node/agreement/stop_notice.h"
 #include "node/agreement/termination.h"
@@ -91,6 +92,7 @@ struct p2pi_machine {
     p2pi_members *members;
     p2pi_link_state *link_state;
     p2pi_missing *missing;
+    p2pi_roster *roster; /* NULL unless the nodes agree on those that begin */
     p2pi_start_values *start_values;
     p2pi_round_skip *round_skip;
     p2pi_termination termination;

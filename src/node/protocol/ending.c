@@ -333,6 +333,8 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     /* If no round has a message, a neighbour can finish all of them while this node still agrees. */
     if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
         return P2PI_NO_CHANGE;
+    if (self->node.phase < P2PI_RUNNING && bye.status != P2P_OK && p2pi_joins_later(&self->node, message->from))
+        return P2PI_NO_CHANGE;
     if (self->node.phase < P2PI_RUNNING && bye.end == P2P_END_LEFT && !has_missed_all_programs(self))
         return P2PI_NO_CHANGE;
     if ((self->node.phase < P2PI_RUNNING && !confirmed) || (self->node.phase == P2PI_JOINING && bye.status != P2P_OK))

@@ -94,20 +94,37 @@ take_refusal(p2pi_machine *self, p2pi_node_message *message)
 
 /* Before the rounds, the swarm needs every node. Two different results then end it. */
 static p2pi_change
+refuse_start(p2pi_machine *self, const p2pi_node_message *message)
+{
+    p2pi_ending_ok(
+        self, p2pi_fail_context(P2P_EREFUSED, "node %u refuses node %u", self->node.rank, message->header.sender));
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
 take_columns(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_change change = self->column_statistics != NULL
                                    ? p2pi_column_statistics_take(self->column_statistics, message)
                                    : P2PI_NO_CHANGE;
 
-    if (change == P2PI_EXPELLED && self->node.phase < P2PI_RUNNING) {
-        p2pi_ending_ok(self, p2pi_fail_context(P2P_EREFUSED, "node %u refuses node %u", self->node.rank,
-                                               message->header.sender));
-        return P2PI_NO_CHANGE;
-    }
+    if (change == P2PI_EXPELLED && self->node.phase < P2PI_RUNNING)
+        return refuse_start(self, message);
     if (change < P2PI_INVALID)
         p2pi_starting_advance(self, 0);
     p2pi_weights_update(self); /* the message may have the rows of a late site */
+    return change;
+}
+
+static p2pi_change
+take_roster(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = self->roster != NULL ? p2pi_roster_take(self->roster, message) : P2PI_UNNEEDED;
+
+    if (change == P2PI_EXPELLED)
+        return refuse_start(self, message);
+    if (change == P2PI_ACCEPTED)
+        p2pi_starting_advance(self, 0);
     return change;
 }
 
@@ -318,6 +335,7 @@ ignore(p2pi_machine *self, p2pi_node_message *message)
 
 enum {
     AGREEING = 1 << P2PI_AGREEING,
+    BEGINNING = AGREEING | 1 << P2PI_OPENING,
     RUNNING = 1 << P2PI_RUNNING,
     STARTING = AGREEING | 1 << P2PI_JOINING,
     OPENED = STARTING | RUNNING,
@@ -329,6 +347,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello } },
     [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_welcome } },
     [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal } },
+    [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, { take_roster, take_roster } },
     [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_columns, take_columns } },
     [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers, take_numbers } },
     [P2PI_AGREED] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING, { take_numbers, take_numbers } },

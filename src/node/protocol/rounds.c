@@ -73,6 +73,8 @@ open_edges(p2pi_machine *self, int joining)
     for (size_t i = 0; i < self->node.near.degree && !joining; i++)
         if (p2pi_is_vacant(&self->node, i))
             begin_without(self, i, "the swarm description has no key for it yet");
+        else if (p2pi_joins_later(&self->node, i))
+            begin_without(self, i, "the swarm has begun without it, as min-nodes allows");
         else if (p2pi_checkpoints_lacks(self->checkpoints, i))
             begin_without(self, i, "it had failed when the checkpoint was written");
         else if (!p2pi_takes_part(&self->node, i))

@@ -12,7 +12,11 @@
 #include "swarm/granularity.h"
 
 #include <math.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
+
+static const double stable_excess = 1.5; /* factor by which the L of a node may exceed that of its step size */
 
 /* ---- the model */
 
@@ -276,7 +280,7 @@ make_stable_engine(p2pi_machine *self)
 
     if (st != P2P_OK || self->node.tolerated == 0 || p2pi_engine_traits_of(self->engine)->common ||
         (st = curvature_of(self, &smoothness, &convexity)) != P2P_OK ||
-        smoothness <= 1.5 * constants.values[P2PI_AGREED_L])
+        smoothness <= stable_excess * constants.values[P2PI_AGREED_L])
         return st;
     p2pi_node_log(
         &self->node, 2,
@@ -432,12 +436,55 @@ prepare_join(p2pi_machine *self, size_t i)
     return p2pi_model_transfer_fetch(self->model_transfer, i, averages_starts(self));
 }
 
+/* Sets *depends to 1 if the method has other parameters with this L than with the agreed one. */
+static p2p_status
+depends_on_smoothness(p2pi_machine *self, double smoothness, int *depends)
+{
+    p2pi_numbers constants = p2pi_start_values_results(self->start_values)->agreed[0];
+    char agreed[P2PI_SPEC_MAX];
+    p2p_status st = make_engine(self, constants.values);
+
+    if (st != P2P_OK)
+        return st;
+    snprintf(agreed, sizeof agreed, "%s", p2pi_engine_parameters(self->engine));
+    constants.values[P2PI_AGREED_L] = smoothness;
+    if ((st = make_engine(self, constants.values)) == P2P_OK)
+        *depends = strcmp(agreed, p2pi_engine_parameters(self->engine)) != 0;
+    return st;
+}
+
+/* Automatic step sizes follow from the largest L of the nodes that began. A larger one could drive all nodes apart. */
+static p2p_status
+check_smoothness(p2pi_machine *self)
+{
+    const double *agreed = p2pi_start_values_results(self->start_values)->agreed[0].values;
+    double smoothness, convexity;
+    int depends = 0;
+    p2p_status st = curvature_of(self, &smoothness, &convexity);
+
+    if (st != P2P_OK || self->node.tolerated > 0 || agreed[P2PI_AGREED_UNKNOWN] > 0 ||
+        smoothness <= 1.01 * agreed[P2PI_AGREED_L] ||
+        (st = depends_on_smoothness(self, smoothness, &depends)) != P2P_OK || !depends)
+        return st;
+    p2p_fail(
+        P2P_EREFUSED,
+        "the data of this node have L = %.3g, but the automatic step size was chosen for L = %.3g and may be too "
+        "large; start the swarm again with this node, or set step",
+        smoothness, agreed[P2PI_AGREED_L]);
+    if (smoothness > stable_excess * agreed[P2PI_AGREED_L])
+        return p2pi_fail_context(P2P_EREFUSED, "node %u cannot join", self->node.rank);
+    p2pi_node_log(&self->node, 1, "%s", p2p_last_error());
+    return P2P_OK;
+}
+
 static p2p_status
 join(p2pi_machine *self)
 {
     p2pi_numbers own;
-    p2p_status st = own_numbers(self, &own);
+    p2p_status st = check_smoothness(self);
 
+    if (st == P2P_OK)
+        st = own_numbers(self, &own);
     if (st == P2P_OK)
         st = p2pi_start_values_join(self->start_values, 1, &own);
     return st == P2P_OK ? begin(self, 1) : st;
@@ -468,11 +515,23 @@ awaits_handshakes(const p2pi_machine *self)
     return 0;
 }
 
+/* A neighbour that takes no part in the roster may have begun its rounds. Its next welcome then shows this. */
+static void
+advance_roster(p2pi_machine *self)
+{
+    p2pi_roster_advance(self->roster);
+    for (size_t i = 0; i < self->node.near.degree && p2pi_is_late(&self->node, self->node.rank); i++)
+        if (p2pi_handshake_is_done(self->handshake, i) && p2pi_roster_is_silent(self->roster, i))
+            p2pi_handshake_greet_again(self->handshake, i);
+}
+
 void
 p2pi_starting_advance(p2pi_machine *self, int report)
 {
     const p2pi_welcome *results = p2pi_start_values_results(self->start_values);
 
+    if (self->roster != NULL && self->node.phase < P2PI_JOINING && self->join_from == P2PI_NOBODY)
+        advance_roster(self);
     p2pi_ending_ok(self, p2pi_loading_advance(self));
     if (self->node.phase == P2PI_OPENING)
         p2pi_ending_ok(self, leave_opening(self));

@@ -362,7 +362,8 @@ START_TEST(heartbeats_do_not_hold_up_the_swarm)
     start_tampering(s, only_heartbeats);
     while (step_until(1, 5))
         continue;
-    ck_with_log(&out, now() < 20, "%s: five rounds took %g s", title, now());
+    /* Each of the three steps of the start may take the connect-timeout. */
+    ck_with_log(&out, now() < (stalled == P2PI_DATA ? 20 : 80), "%s: five rounds took %g s", title, now());
     finish(s);
     expect_unharmed(s, ROUNDS - 10, 1e-6);
     expect_named(s, "is absent from round 0");

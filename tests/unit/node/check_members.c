@@ -128,7 +128,7 @@ sensor_gradient(void *rank, p2p_view x, const size_t *idx, size_t count, p2p_vec
 static p2p_status
 sensor_of(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layers[] = { { "a", 1, 1, 0, 0 }, { "b", SWARM_DIM - 1, 1, 0, 0 } };
+    static const p2p_layer layers[] = { { "a", 1, 1, 0, 0 }, { "b", SWARM_DIM - 1, 1, 1, 0 } };
     const p2p_problem_vt f = {
         .size = sizeof f, .layers = layers, .layer_count = 2, .grad = sensor_gradient, .smoothness = 1, .convexity = 1
     };
@@ -151,6 +151,110 @@ START_TEST(a_bad_gradient_fails_only_its_node)
 }
 END_TEST
 
+/* ---- a start without all nodes */
+
+static const struct {
+    const char *topology, *method;
+    size_t late;
+} starts[] = { { "topology=ring", "method=cold", 0 },      { "topology=ring", "method=cold", 2 },
+               { "topology=star", "method=diana", 3 },     { "topology=complete", "method=cold", 0 },
+               { "topology=complete", "method=diana", 0 }, { "topology=ring", "method=pairwise", 1 } };
+
+START_TEST(a_late_node_joins)
+{
+    const size_t late = starts[_i].late, other = 4;
+    int present[5] = { 1, 1, 1, 1, 1 };
+
+    start(5, quadratic_of, KEYS(starts[_i].topology, starts[_i].method, "min-nodes=4", "rounds=1000000"));
+    p2pi_sim_run_kill(run, late);
+    run_until(6);
+    ck_log(&out, "begins with 4 of 5 nodes");
+    ck_assert_uint_eq(machine(other)->node.graph.reached, 4);
+    ck_ok(p2pi_sim_run_revive(run, late));
+    run_until(12);
+    p2pi_machine_stop(machine(other), now());
+    run_until(30);
+    ck_ok(p2pi_sim_run_status(run));
+    ck_assert_uint_eq(out.absent[late], 0);
+    if (!machine(late)->mode->asynchronous)
+        ck_assert_double_lt(distance_of(&out, late, 5, present), 1e-6);
+}
+END_TEST
+
+/* Node 0 leads until it fails. The path 2, 3, 4 of a ring then waits until node 1 makes it large enough. */
+START_TEST(a_roster_has_enough_present_nodes)
+{
+    start(6, quadratic_of, KEYS("min-nodes=4", "rounds=200"));
+    p2pi_sim_run_kill(run, 1);
+    p2pi_sim_run_kill(run, 2);
+    run_until(0.5);
+    p2pi_sim_run_kill(run, 0);
+    p2pi_sim_run_kill(run, 5);
+    run_until(0.6);
+    ck_ok(p2pi_sim_run_revive(run, 2));
+    run_until(10);
+    ck_assert_int_eq(machine(3)->node.phase, P2PI_OPENING);
+    ck_ok(p2pi_sim_run_revive(run, 1));
+    run_until(30);
+    ck_ok(p2pi_sim_run_status(run));
+    ck_assert_int_eq(out.end[3], P2P_END_ROUNDS);
+    ck_assert_uint_eq(out.failed[3], 1 << 0 | 1 << 5);
+}
+END_TEST
+
+/* The last node arrives at any moment of the start. */
+START_TEST(a_node_may_arrive_during_the_start)
+{
+    start(4, quadratic_of, KEYS(_i % 2 ? "topology=ring" : "topology=complete", "min-nodes=3", "rounds=2000"));
+    p2pi_sim_run_kill(run, 0);
+    while (machine(1)->node.roster[1] == P2PI_CUT_OFF && now() < 1 && p2pi_sim_run_step(run))
+        continue;
+    for (int events = 0; events < _i / 2 * 3; events++)
+        p2pi_sim_run_step(run);
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    run_until(60);
+    ck_ok(p2pi_sim_run_status(run));
+    ck_with_log(&out, out.end[0] == P2P_END_ROUNDS && out.absent[0] == 0, "%s", "node 0 has not joined");
+    ck_assert_double_lt(distance_of(&out, 0, 4, NULL), 1e-6);
+}
+END_TEST
+
+START_TEST(all_nodes_begin_at_once)
+{
+    start(5, quadratic_of, KEYS("min-nodes=3", "rounds=20"));
+    run_until(0.9);
+    ck_assert_uint_eq(out.ended, 5);
+    ck_assert_uint_eq(out.failed[0], 0);
+}
+END_TEST
+
+START_TEST(a_robust_swarm_waits_as_described)
+{
+    start(4, quadratic_of,
+          KEYS("topology=complete", "method=robust-gossip", "aggregator=trimmed-mean", "rounds=50",
+               "connect-timeout=100", _i ? "min-nodes=3" : "min-nodes=0"));
+    p2pi_sim_run_kill(run, 3);
+    run_until(90);
+    ck_assert_int_eq(out.end[0], _i ? P2P_END_ROUNDS : P2P_END_NONE);
+    run_until(110);
+    ck_assert_int_eq(out.end[0], P2P_END_ROUNDS);
+}
+END_TEST
+
+START_TEST(an_unsafe_minimum_is_refused)
+{
+    static const char *const rows[][4] = {
+        { "topology=ring", "aggregator=mean", "min-nodes=4", "min-nodes 4: expected 5 to 8" },
+        { "topology=ring", "aggregator=mean", "min-nodes=9", "min-nodes 9: expected 5 to 8" },
+        { "topology=star", "aggregator=trimmed-mean:f=2", "min-nodes=5", "expected 6 to 8" },
+        { "topology=hypercube", "aggregator=trimmed-mean", "min-nodes=7", "expected topology complete or star" },
+    };
+
+    swarm = swarm_of(8, KEYS(rows[_i][0], rows[_i][1], rows[_i][2]));
+    ck_fails(p2pi_swarm_layout(swarm), P2P_EINVAL, rows[_i][3]);
+}
+END_TEST
+
 Suite *
 members_suite(void)
 {
@@ -163,6 +267,12 @@ members_suite(void)
     tcase_add_loop_test(tc, too_few_vectors_fail_the_run, 0, 2 * COUNT(robust));
     tcase_add_loop_test(tc, too_few_vectors_wait_for_a_return, 0, COUNT(robust));
     tcase_add_loop_test(tc, a_bad_gradient_fails_only_its_node, 0, 2);
+    tcase_add_loop_test(tc, a_late_node_joins, 0, COUNT(starts));
+    tcase_add_test(tc, a_roster_has_enough_present_nodes);
+    tcase_add_loop_test(tc, a_node_may_arrive_during_the_start, 0, 60);
+    tcase_add_test(tc, all_nodes_begin_at_once);
+    tcase_add_loop_test(tc, a_robust_swarm_waits_as_described, 0, 2);
+    tcase_add_loop_test(tc, an_unsafe_minimum_is_refused, 0, 4);
     suite_add_tcase(suite, tc);
     return suite;
 }
