@@ -34,7 +34,8 @@ class ToleranceWarning(RuntimeWarning):
 
 def _options_of(name: str) -> list[str]:
     """Return the keys of the options of a problem. An unknown problem has none."""
-    for entry in itertools.takewhile(bool, (lib.p2p_family_entry(lib.P2P_FAMILY_PROBLEM, i) for i in itertools.count())):
+    entries = (lib.p2p_family_entry(lib.P2P_FAMILY_PROBLEM, i) for i in itertools.count())
+    for entry in itertools.takewhile(bool, entries):
         if text(entry.name) == name and entry.options:
             return [text(key) for key in itertools.takewhile(bool, (entry.options[i].key for i in itertools.count()))]
     return []
