@@ -32,6 +32,7 @@ typedef struct {
     size_t unconfirmed_count;
     double value; /* f(x); NaN: unknown */
     int value_is_estimate;
+    double bound;     /* upper bound on f(x) - f* from an optimality check of x; 0: none */
     double tolerance; /* 0: none */
     p2p_tolerance_state reached;
     uint32_t rounds;

@@ -141,6 +141,8 @@ class Result:
         names = {ffi.new("char[]", name.encode()): mean for name, mean in self._means.items()}
         columns = ffi.new("p2p_column[]", [{"name": name, "mean": mean, "spread": 1} for name, mean in names.items()])
         training.columns = columns if names else ffi.NULL
+        if self.end == "tolerance":
+            training.bound = self.residual
         if self._tolerance > 0:
             training.reached = lib.P2P_TOLERANCE_REACHED if self.end == "tolerance" else lib.P2P_TOLERANCE_MISSED
         if np.size(self.x) != (dim := lib.p2p_objective_dim(self._objective)):

@@ -202,9 +202,9 @@ end_json(const p2p_training *t)
     json_t *reached =
         t->reached == P2P_TOLERANCE_NONE ? json_null() : json_boolean(t->reached == P2P_TOLERANCE_REACHED);
 
-    return json_pack("{s:o, s:b, s:o, s:o, s:I, s:s?}", "f", number_json(t->value), "f_is_estimate",
-                     t->value_is_estimate, "tolerance", number_json(t->tolerance), "reached", reached, "rounds",
-                     (json_int_t)t->rounds, "end", end);
+    return json_pack("{s:o, s:b, s:o, s:o, s:o, s:I, s:s?}", "f", number_json(t->value), "f_is_estimate",
+                     t->value_is_estimate, "bound", t->bound > 0 ? number_json(t->bound) : json_null(), "tolerance",
+                     number_json(t->tolerance), "reached", reached, "rounds", (json_int_t)t->rounds, "end", end);
 }
 
 /* ---- the document */

@@ -543,20 +543,6 @@ write_results(node_run *run, const node_outcome *outcome)
     return status;
 }
 
-/* A run that ends early can end within a round, or with an iterate that is not finite. */
-static void
-choose_model(const node_run *run, node_outcome *outcome)
-{
-    const p2p_end end = p2p_node_end(running);
-
-    outcome->x = end != P2P_END_FAILED ? p2p_node_solution(running) : (p2p_view){ 0 };
-    outcome->round = run->last.round;
-    if (end >= P2P_END_STOPPED && run->model.round > 0) {
-        outcome->x = p2p_view_of(run->model.x);
-        outcome->round = run->model.round;
-    }
-}
-
 /* Write and print the results, and return the exit status. */
 static int
 conclude(node_run *run, p2p_status st)
@@ -567,7 +553,7 @@ conclude(node_run *run, p2p_status st)
     node_outcome outcome = { running, run->swarm, &run->last, &run->failed, has_reached(run), .estimate = estimate };
     int written;
 
-    choose_model(run, &outcome);
+    node_model_choose(&outcome, &run->model);
     written = write_results(run, &outcome);
     failure = failure != EXIT_OK ? failure : written;
     if (st == P2P_OK)

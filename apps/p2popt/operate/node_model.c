@@ -45,6 +45,19 @@ has_estimate(const node_outcome *o)
     return !isnan(o->estimate.value);
 }
 
+void
+node_model_choose(node_outcome *o, const last_model *kept)
+{
+    const p2p_end end = p2p_node_end(o->node);
+
+    o->x = end != P2P_END_FAILED ? p2p_node_solution(o->node) : (p2p_view){ 0 };
+    o->round = o->last->round;
+    if (end >= P2P_END_STOPPED && kept->round > 0) {
+        o->x = p2p_view_of(kept->x);
+        o->round = kept->round;
+    }
+}
+
 p2p_status
 node_model_write(const node_outcome *o, const char *folder)
 {
@@ -57,6 +70,7 @@ node_model_write(const node_outcome *o, const char *folder)
                                     .swarm = o->swarm,
                                     .value = estimated ? o->estimate.value : o->last->objective,
                                     .value_is_estimate = estimated,
+                                    .bound = o->last->end == P2P_END_TOLERANCE ? o->last->residual : 0,
                                     .tolerance = strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL),
                                     .reached = model_output_reached(o->reached),
                                     .rounds = o->round,

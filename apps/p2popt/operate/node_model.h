@@ -3,6 +3,7 @@
 #define NODE_MODEL_H
 
 #include "run/failed_sites.h"
+#include "run/last_model.h"
 
 /** An estimate of f. */
 typedef struct {
@@ -21,6 +22,8 @@ typedef struct {
     uint32_t round; /* of x */
 } node_outcome;
 
+/** Set x and round. A run that ends early takes the kept model, because its iterate may be partial or not finite. */
+void node_model_choose(node_outcome *outcome, const last_model *kept);
 /** Write FOLDER/model.json. The outcome must have a model. */
 p2p_status node_model_write(const node_outcome *outcome, const char *folder);
 /** Print the reasons of a slow run. */

@@ -383,6 +383,7 @@ write_results(local_run *run, const run_outcome *o, double *x)
                                     .data = p2p_swarm_get(run->swarm, "data"),
                                     .nodes = run->nodes,
                                     .value = o->last.value,
+                                    .bound = o->end == P2P_END_TOLERANCE ? o->last.residual : 0,
                                     .tolerance = strtod(p2p_swarm_get(run->swarm, "tolerance"), NULL),
                                     .reached = model_output_reached(run_reached(o)),
                                     .rounds = o->last.round,
