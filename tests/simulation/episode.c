@@ -133,6 +133,7 @@ episode_run(const recipe *r, const fault *faults, size_t count, tally *total)
         st = live(&self);
         if (st != P2P_OK && r->on_log != NULL)
             invariants_describe(&self.world);
+        faults_end();
         memcpy(total->absent, self.world.absent, sizeof total->absent);
         total->rounds += world_round(&self.world, 0);
         total->seconds += p2pi_sim_now(self.world.network);

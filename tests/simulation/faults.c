@@ -196,6 +196,12 @@ faults_begin(world *w, const fault *list, size_t count)
     p2pi_sim_set_fate(w->network, fate, NULL);
 }
 
+void
+faults_end(void)
+{
+    all = (struct schedule){ 0 };
+}
+
 p2p_status
 faults_apply(void)
 {

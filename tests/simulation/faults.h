@@ -30,6 +30,8 @@ typedef struct {
 
 /** Use these faults, which are sorted by their start. Both arguments are borrowed. */
 void faults_begin(world *w, const fault *list, size_t count);
+/** Remove all faults. */
+void faults_end(void);
 /** Begin and end the faults that are due. It fails if a site cannot restart, or if a checkpoint does not read back. */
 p2p_status faults_apply(void);
 /** Returns 1 if all faults have ended. */

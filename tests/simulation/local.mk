@@ -1,5 +1,5 @@
 world_sources = %D%/episode.c %D%/episode.h %D%/faults.c %D%/faults.h %D%/invariants.c %D%/invariants.h \
-	%D%/world.c %D%/world.h
+	%D%/scratch_folder.c %D%/scratch_folder.h %D%/world.c %D%/world.h
 world_ldflags = $(AM_LDFLAGS) -Wl,--wrap=fsync,--wrap=p2pi_checkpoint_save
 
 check_PROGRAMS += check_hospitals simulation
@@ -9,8 +9,13 @@ check_hospitals_CPPFLAGS = $(unit_cppflags)
 check_hospitals_CFLAGS = $(unit_cflags)
 check_hospitals_LDADD = $(unit_ldadd)
 check_hospitals_LDFLAGS = $(world_ldflags)
-simulation_SOURCES = %D%/simulate.c $(world_sources)
-simulation_LDADD = libcore.la
+simulation_SOURCES = %D%/simulate.c $(world_sources) \
+	%D%/cluster.c %D%/cluster.h %D%/fleet_study.c %D%/model_check.c %D%/model_check.h %D%/program_study.c \
+	%D%/random_choice.h %D%/site_tables.c %D%/site_tables.h %D%/table_study.c \
+	apps/p2popt/operate/node_model.c apps/p2popt/run/failed_sites.c apps/p2popt/run/model_output.c \
+	apps/p2popt/run/last_model.c apps/p2popt/run/slow_run.c
+simulation_CPPFLAGS = $(AM_CPPFLAGS) $(tool_cppflags)
+simulation_LDADD = libcore.la $(JANSSON_LIBS)
 simulation_LDFLAGS = $(world_ldflags)
 
 once += %D%/simulate.sh

@@ -1,9 +1,11 @@
 /*
- * Random episodes, one for each seed from SEED on. `make simulate` passes these variables of the environment:
+ * Random episodes, one for each seed from SEED on. Each has a run with faults (world.h) and three studies (cluster.h).
+ * `make simulate` passes these variables of the environment:
  *
  *     SEED      first seed. Default: a new one
  *     EPISODES  number of episodes. A single episode prints its log. Default: no limit
  *     DURATION  seconds after which no further episode begins. Default: 120, or no limit with EPISODES
+ *     PART      runs only this part of an episode: faults, tables, programs or fleet
  *     METHOD    replaces the drawn method, as "METHOD COMPRESSOR TOPOLOGY"
  *     SPEEDUP   rounds per minute. 40 tries more seeds in the same time, and fewer years. Default: 1
  *     COMMIT    name of the sources, for the report of a failure
@@ -11,7 +13,9 @@
  * The output is TAP.
  */
 #include "base/clock.h"
+#include "cluster.h"
 #include "episode.h"
+#include "random_choice.h"
 
 #include <limits.h>
 #include <math.h>
@@ -21,8 +25,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-#define COUNT(array) (sizeof(array) / sizeof *(array))
 
 enum { FAULTS_MAX = 24, FAILURES_MAX = 20 };
 
@@ -89,17 +91,6 @@ number(const char *name, unsigned long long otherwise)
     exit(2);
 }
 
-static double
-below(p2p_random *random, double limit)
-{
-    double u;
-
-    p2p_random_uniform(random, 1, &u);
-    return u * limit;
-}
-
-#define PICK(random, array) (array)[(size_t)below(random, COUNT(array))]
-
 static recipe
 draw_recipe(p2p_random *random, uint64_t seed)
 {
@@ -124,7 +115,7 @@ static size_t
 draw_faults(p2p_random *random, fault *faults)
 {
     const size_t count = 1 + (size_t)below(random, FAULTS_MAX), spared = (size_t)below(random, SITES - 1);
-    const double pause = 2 * MINUTE * pow(30, below(random, 1));
+    const double pause = between(random, 2 * MINUTE, HOUR);
     double at = below(random, 1) < 0.1 ? below(random, 1) : below(random, 2 * HOUR);
 
     for (fault *f = faults; f < faults + count; f++, at += below(random, pause)) {
@@ -134,7 +125,7 @@ draw_faults(p2p_random *random, fault *faults)
         if (f->kind == FAULT_CRASH || f->kind == FAULT_NEW_KEY)
             f->sites &= ~(1u << spared);
         f->at = at;
-        f->seconds = 10 * pow(1080, below(random, 1));
+        f->seconds = between(random, 10, 3 * HOUR);
     }
     return count;
 }
@@ -155,13 +146,19 @@ print_failure(const recipe *r)
 
     printf("not ok - seed %llu, commit %s: %s, %s, %s, attack %s: %s\n", seed, setting("COMMIT", "unknown"),
            r->method, r->compressor, r->topology, r->attack != NULL ? r->attack : "none", p2p_last_error());
-    printf("# replay: make simulate SEED=%llu EPISODES=1 SPEEDUP=%g METHOD='%s'\n", seed, r->speedup,
+    printf("# replay: make simulate SEED=%llu EPISODES=1 PART=faults SPEEDUP=%g METHOD='%s'\n", seed, r->speedup,
            setting("METHOD", ""));
     fflush(stdout);
 }
 
 static int
-passes(uint64_t seed, int verbose, tally *total)
+is_chosen(const char *part)
+{
+    return strcmp(setting("PART", part), part) == 0;
+}
+
+static int
+survives_faults(uint64_t seed, int verbose, tally *total)
 {
     p2p_random random = p2p_random_open(seed, 2, 0, P2P_STREAM_CHANNEL);
     recipe r = draw_recipe(&random, seed);
@@ -175,6 +172,26 @@ passes(uint64_t seed, int verbose, tally *total)
         return 1;
     print_failure(&r);
     return 0;
+}
+
+static int
+passes_study(const char *part, p2p_status (*study)(uint64_t, int), unsigned long long seed, int verbose)
+{
+    if (!is_chosen(part) || study(seed, verbose) == P2P_OK)
+        return 1;
+    printf("not ok - seed %llu, commit %s: %s: %s\n", seed, setting("COMMIT", "unknown"), part, p2p_last_error());
+    printf("# replay: make simulate SEED=%llu EPISODES=1 PART=%s\n", seed, part);
+    fflush(stdout);
+    return 0;
+}
+
+static int
+passes(uint64_t seed, int verbose, tally *total)
+{
+    return (!is_chosen("faults") || survives_faults(seed, verbose, total)) &&
+           passes_study("tables", table_study, seed, verbose) &&
+           passes_study("programs", program_study, seed, verbose) &&
+           passes_study("fleet", fleet_study, seed, verbose);
 }
 
 /* Years are counted in rounds of one minute, so time in which the sites only wait adds nothing. */
@@ -199,6 +216,10 @@ main(void)
     tally total = { 0 };
     int failures = 0;
 
+    if (!is_chosen("faults") && !is_chosen("tables") && !is_chosen("programs") && !is_chosen("fleet")) {
+        fprintf(stderr, "simulate: PART=%s: expected faults, tables, programs or fleet\n", getenv("PART"));
+        return 2;
+    }
     printf("# make simulate SEED=%llu, commit %s\n", first, setting("COMMIT", "unknown"));
     fflush(stdout);
     do

@@ -1,7 +1,5 @@
-#define _GNU_SOURCE /* nftw */
 #include "world.h"
 
-#include <ftw.h>
 #include <math.h>
 #include <p2popt/random.h>
 #include <stdio.h>
@@ -86,12 +84,9 @@ describe(world *self)
 static p2p_status
 make_folder(world *self, p2p_node_config *config)
 {
-    const char *parent = getenv("TMPDIR");
-
-    snprintf(self->folder, sizeof self->folder, "%s/p2popt-world-XXXXXX", parent != NULL ? parent : "/tmp");
-    config->checkpoint = mkdtemp(self->folder);
+    config->checkpoint = self->folder;
     config->checkpoint_every = CHECKPOINT_EVERY;
-    return config->checkpoint != NULL ? P2P_OK : p2p_fail(P2P_EIO, "%s: cannot be made", self->folder);
+    return scratch_folder_make(self->folder);
 }
 
 static void
@@ -127,13 +122,6 @@ world_open(world *self, const recipe *r, int ideal)
     return st;
 }
 
-static int
-remove_entry(const char *path, const struct stat *about, int kind, struct FTW *walk)
-{
-    (void)about, (void)kind, (void)walk;
-    return remove(path);
-}
-
 void
 world_close(world *self)
 {
@@ -141,8 +129,7 @@ world_close(world *self)
     for (size_t i = 0; i < SITES; i++)
         p2p_data_destroy(&self->data[i].rows);
     p2p_swarm_destroy(&self->swarm);
-    if (self->folder[0] != '\0')
-        nftw(self->folder, remove_entry, 2, FTW_DEPTH | FTW_PHYS);
+    scratch_folder_remove(self->folder);
 }
 
 double

@@ -10,6 +10,7 @@
 #ifndef WORLD_H
 #define WORLD_H
 
+#include "scratch_folder.h"
 #include "sim/sim_run.h"
 
 enum { SITES = 8, DIM = 6, MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
@@ -27,8 +28,8 @@ typedef struct {
     p2p_swarm *swarm;
     p2pi_sim_run *run;
     p2pi_sim *network;
-    size_t honest;     /* sites 0 to honest - 1 */
-    char folder[1024]; /* of the checkpoints */
+    size_t honest;           /* sites 0 to honest - 1 */
+    char folder[FOLDER_MAX]; /* of the checkpoints */
     char attack[128];
     struct site_data {
         double curvature[DIM], centre[DIM]; /* f_i(x) = sum_k curvature_k (x_k - centre_k)^2 / 2 */

@@ -1,0 +1,52 @@
+/*
+ * A few sites whose programs start and end their own nodes, on the virtual clock. The studies use only the interface of
+ * programs, and judge only the results.
+ *
+ *     table_study.c     sites with CSV files, as under p2popt node: signals, crashes, edited files and second runs
+ *     program_study.c   programs with their own loops, which train several models in turn
+ *     fleet_study.c     one site is late, absent, or has a gradient that is not finite
+ */
+#ifndef CLUSTER_H
+#define CLUSTER_H
+
+#include <p2popt/simulator.h>
+
+enum { CLUSTER_MAX = 5 };
+
+typedef struct {
+    p2p_simulator *simulator;
+    size_t count;
+    p2p_node *node[CLUSTER_MAX]; /* NULL: the site runs none */
+    int verbose;
+} cluster;
+
+/** The program of a site does all work that is due. A failure ends the study. */
+typedef p2p_status cluster_program(void *user, size_t site);
+
+/** Close the cluster also after a failure. */
+p2p_status cluster_open(cluster *self, size_t count, int verbose);
+void cluster_close(cluster *self);
+
+/** Make a description for `count` sites. keys has names and values in turn, and ends with NULL. */
+p2p_status cluster_describe(p2p_swarm **out, size_t count, const char *const *keys);
+
+/** Seconds since the cluster was opened. */
+double cluster_now(const cluster *self);
+/** Call the program of a site at this time, and return the time. INFINITY: never. */
+double cluster_wake(cluster *self, size_t site, double time);
+/** Run the programs until no event is left. It fails if nodes are still running after `seconds`. */
+p2p_status cluster_run(cluster *self, cluster_program *program, void *user, double seconds);
+
+/** End the node of a site as SIGKILL would. */
+void cluster_kill(cluster *self, size_t site);
+/** Print a line of the log, if the cluster is verbose. */
+void cluster_log(const cluster *self, size_t site, const char *format, ...) P2P_PRINTF(3, 4);
+/** The same for a node, whose `user` is the cluster. */
+p2p_log_fn cluster_on_log;
+
+/** Each study is a function of its seed. A failure has a message. */
+p2p_status table_study(uint64_t seed, int verbose);
+p2p_status program_study(uint64_t seed, int verbose);
+p2p_status fleet_study(uint64_t seed, int verbose);
+
+#endif
