@@ -57,16 +57,16 @@ once = \
 	%D%/swarm/run.sh \
 	%D%/swarm/failed_sites.sh \
 	%D%/swarm/members.sh \
-	%D%/swarm/faults.sh \
+	%D%/swarm/killed_nodes.sh \
 	%D%/swarm/control.sh \
 	%D%/swarm/attackers.sh \
 	%D%/swarm/resume.sh \
 	%D%/swarm/changed_inputs.sh \
 	%D%/swarm/runs_in_turn.sh \
 	%D%/swarm/folders.sh \
-	%D%/swarm/hospitals.sh \
+	%D%/swarm/site_faults.sh \
 	%D%/swarm/addresses.sh \
-	%D%/swarm/hub.sh \
+	%D%/swarm/root.sh \
 	%D%/swarm/families.sh \
 	%D%/swarm/status.sh \
 	%D%/swarm/daemon.sh \
@@ -101,7 +101,7 @@ TESTS += %D%/swarm/transports.sh
 # The failures of sites and networks at their real length: about 15 minutes.
 .PHONY: check-sites
 check-sites:
-	FAULTS=long $(MAKE) check TESTS="%D%/swarm/hospitals.sh %D%/swarm/addresses.sh"
+	FAULTS=long $(MAKE) check TESTS="%D%/swarm/site_faults.sh %D%/swarm/addresses.sh"
 EXTRA_DIST += %D%/sites_lib.sh
 EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt
 

@@ -1,4 +1,4 @@
-/* Failures that networks of hospitals report, at their full length. tests/swarm/hospitals.sh has them in processes. */
+/* Failures that networks of hospitals report, at their full length. tests/swarm/site_faults.sh has them in processes. */
 #include "collective/route.h"
 #include "engine/engine_state.h"
 #include "episode.h"
