@@ -41,6 +41,8 @@ typedef struct {
     /** For rows from memory: a column of numbers for each feature, with its name and mean. NULL: as in the data. */
     const p2p_column *columns;
     p2p_end end; /* P2P_END_NONE: unknown */
+    /** As p2p_swarm_tolerated. If it is not 0, the file does not claim that a site has influenced the model. */
+    size_t tolerated;
 } p2p_training;
 
 /**

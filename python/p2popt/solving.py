@@ -110,6 +110,7 @@ class Result:
         self.rounds, self.bits = last["round"], last["bits_per_node"]
         self._rows, self._absences, self._objective = run.rows, run.absences, objective
         self._is_byzantine = run.is_byzantine
+        self._tolerated = lib.p2p_swarm_tolerated(swarm.handle)
         self._tolerance = float(swarm["tolerance"])
         self._problem, self._means = swarm["problem"], means
         self._label = f"{swarm['method']}, {swarm['compressor']}"
@@ -135,7 +136,7 @@ class Result:
         """The model at x, which predicts for new rows. `model.save("model.json")` writes its file."""
         spec = ffi.new("char[]", self._problem.encode())
         training = sized("p2p_training", value=self.value, tolerance=self._tolerance, rounds=self.rounds)
-        training.problem, training.ignored = spec, self._is_byzantine
+        training.problem, training.ignored, training.tolerated = spec, self._is_byzantine, self._tolerated
         training.end = getattr(lib, f"P2P_END_{self.end.upper()}")
         training.absences, training.absence_count = self._absences, len(self._absences)
         names = {ffi.new("char[]", name.encode()): mean for name, mean in self._means.items()}

@@ -145,6 +145,15 @@ coefficients_json(const p2pi_predictor *model, const p2p_schema *schema)
 
 /* ---- the run */
 
+/* A robust aggregator may have discarded all vectors of a site that was present. */
+static json_t *
+contributed_json(const p2p_training *t, size_t rank)
+{
+    if (t->ignored != NULL && t->ignored[rank])
+        return json_false();
+    return t->tolerated > 0 ? json_null() : json_true();
+}
+
 static json_t *
 site_json(const p2p_training *t, const p2p_schema *schema, size_t rank)
 {
@@ -153,9 +162,9 @@ site_json(const p2p_training *t, const p2p_schema *schema, size_t rank)
     const char *name =
         listed && schema->site_names != NULL ? schema->site_names[rank] : p2p_swarm_endpoint(t->swarm, rank);
 
-    return json_pack("{s:I, s:o, s:o, s:b}", "rank", (json_int_t)rank, "name", text_json(name), "rows",
+    return json_pack("{s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "name", text_json(name), "rows",
                      rows > 0 ? json_integer((json_int_t)rows) : json_null(), "contributed",
-                     t->ignored == NULL || !t->ignored[rank]);
+                     contributed_json(t, rank));
 }
 
 static json_t *

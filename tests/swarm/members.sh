@@ -69,6 +69,15 @@ attacker_is_left_out() {
 }
 check "p2popt run measures the rows of the honest nodes" attacker_is_left_out
 
+# Krum selects one vector in each round, and never that of the distant site.
+may_be_discarded() {
+    awk 'BEGIN { print "site,u,y"; for (i = 0; i < 50; i++) print "s" i % 5 "," i % 7 "," i % 7 + (i % 5 ? 0 : 1000) }' >far.csv
+    "$P2POPT" run --problem ridge --data csv:label=y:far.csv --shard column:name=site --topology complete --method gd \
+        --aggregator krum:f=1 --transport sim --rounds 100 --output robust >robust.out &&
+        is "$(json sites <robust/model.json | json contributed | xargs)" "null null null null null" contributed
+}
+check "with a robust rule, model.json does not claim that a site has contributed" may_be_discarded
+
 # Node 1 comes when the others are in their rounds.
 problem=elastic-net:l1=0.05,l2=0.1,weights=samples
 begins_without_one() {

@@ -74,6 +74,7 @@ node_model_write(const node_outcome *o, const char *folder)
                                     .tolerance = strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL),
                                     .reached = model_output_reached(o->reached),
                                     .rounds = o->round,
+                                    .tolerated = p2p_swarm_tolerated(o->swarm),
                                     .end = p2p_node_end(o->node) };
 
     if (st == P2P_OK)

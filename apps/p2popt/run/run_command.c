@@ -388,6 +388,7 @@ write_results(local_run *run, const run_outcome *o, double *x)
                                     .reached = model_output_reached(run_reached(o)),
                                     .rounds = o->last.round,
                                     .ignored = run->is_byzantine,
+                                    .tolerated = p2p_swarm_tolerated(run->swarm),
                                     .end = o->end };
     const model_output model = { local_objective_first(run->objective), x, training, &run->failed };
     const p2p_array solution = { x, o->dim, 1, 1, P2P_F64 };
