@@ -46,7 +46,7 @@ wait_seconds(const p2pi_node_state *node)
 static void
 begin(p2pi_shortage *self, const p2pi_node_state *node, size_t vectors)
 {
-    self->since = node->now;
+    self->most = 0;
     self->round = node->round - 1;
     if (p2pi_worth_a_line(++self->count))
         p2pi_node_log(
@@ -68,6 +68,10 @@ p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, int may_le
     }
     if (isnan(self->since))
         begin(self, node, vectors);
+    if (vectors > self->most) { /* the edges of a node that rejoins are restored one after the other */
+        self->most = vectors;
+        self->since = node->now;
+    }
     if ((node->round < node->values->rounds && node->now - self->since <= wait_seconds(node)) ||
         (may_leave && !has_failed_neighbour(node)))
         return P2P_OK;

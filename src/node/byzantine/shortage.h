@@ -12,6 +12,7 @@ typedef struct {
     double since;   /* start of the present shortage; NaN: there is none */
     uint32_t round; /* in which it began */
     uint64_t count; /* of all shortages */
+    size_t most;    /* maximum number of vectors in this shortage. The wait begins again if it grows */
 } p2pi_shortage;
 
 /** Errors of p2pi_aggregator_minimum. */
