@@ -197,8 +197,8 @@ START_TEST(gradients_that_fail_end_the_round)
     const p2pi_engine_config config = { .topology = alone, .method = "nids:step=0.1" };
     ck_ok(lockstep_new(&swarm, &config, &problem, NULL));
     st = lockstep_rounds(&swarm, 0, 10);
-    ck_assert_int_eq(st, _i ? P2P_EUSER : P2P_EDIVERGED);
-    ck_assert_ptr_nonnull(strstr(p2p_last_error(), _i ? "the disk is on fire" : "step=0.1"));
+    ck_assert_int_eq(st, P2P_EUSER);
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), _i ? "the disk is on fire" : "is not finite at a point of norm"));
     lockstep_clear(&swarm);
     p2p_problem_destroy(&problem);
     p2p_topology_destroy(&alone);
