@@ -436,9 +436,9 @@ p2pi_link_state_repeat(p2pi_link_state *self, size_t i)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    /* The other edges of a node that joins have no update yet, and would count as up. */
+    /* The edges from a node that joins to silent neighbours have no update yet, and would count as up. */
     for (size_t k = 0; k < self->node->near.degree; k++)
-        if (k != i && !p2pi_takes_part(self->node, k) &&
+        if (k != i && !p2pi_takes_part(self->node, k) && !self->node->sessions[k].greeted &&
             find(self, self->node->rank, self->node->near.peers[k]) == NULL)
             p2pi_link_state_spread(self, k, 0);
     for (size_t k = 0; k < self->count; k++)
