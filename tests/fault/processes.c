@@ -193,7 +193,9 @@ be_node(crowd *c, size_t rank, const oddity *odd)
         .size = sizeof config,
         .swarm = s,
         .rank = rank,
-        .identity = odd->identity ? odd->identity : &c->identity[rank],
+        .identity = !c->secure      ? NULL
+                    : odd->identity ? odd->identity
+                                    : &c->identity[rank],
         .listen_fd = c->listener[rank],
         .report_every = 1,
         .byzantine = odd->byzantine,
