@@ -1,6 +1,5 @@
 #include "plan/plan_device.h"
 
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -228,7 +228,8 @@ tune_report_notices(const tuner *search)
                 "p2popt %s: notice: the best trial has reached the goal on these data despite a warning: %s\n", name,
                 best->message.s);
     if (best != NULL && strncmp(best->choice.method.s, "newton", 6) == 0)
-        fprintf(stderr,
-                "p2popt %s: notice: Hessians can reveal all rows of a small site, and other methods reveal rows too\n",
-                name);
+        fprintf(
+            stderr,
+            "p2popt %s: notice: Hessians can reveal all rows of a small site, and other methods reveal rows too\n",
+            name);
 }
