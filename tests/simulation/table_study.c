@@ -31,7 +31,7 @@ typedef struct {
     int disturbed;              /* it gets a signal in this run */
     /* Of the present node. */
     size_t first_version; /* of the edited table, when the node started */
-    int has_rounds;
+    int has_begun, has_rounds;
     p2p_report last;
     last_model model;
     failed_sites failed;
@@ -118,7 +118,8 @@ on_round(void *user, uint32_t round)
 {
     site *s = user;
 
-    s->has_rounds |= round > 0;
+    s->has_rounds = s->has_begun; /* the first call comes before the first round */
+    s->has_begun = 1;
     last_model_take(&s->model, p2p_node_solution(s->study->cluster.node[s->rank]), P2P_F64, round);
 }
 
@@ -146,7 +147,7 @@ start(study *self, site *s)
 
     s->start_at = INFINITY;
     s->first_version = self->versions - 1 - (self->cluster.node[self->editor] != NULL && self->versions > 1);
-    s->has_rounds = 0;
+    s->has_begun = s->has_rounds = 0;
     s->last = (p2p_report){ 0 };
     if (s->disturbed && !isfinite(s->signal_at) && below(&self->random, 1) < 0.3)
         remove_checkpoints(s);
@@ -192,7 +193,7 @@ finish(study *self, site *s, const p2p_event *event)
     p2p_status st = P2P_OK;
 
     cluster_log(&self->cluster, s->rank, "end %d in round %u %s", (int)event->end, event->round, event->error.text);
-    if (event->end == P2P_END_STOPPED)
+    if (event->end == P2P_END_STOPPED && !s->disturbed) /* a site can return too late for the last check */
         st = p2p_fail(P2P_EPROTO, "another site has stopped it");
     else if (event->end != P2P_END_TOLERANCE && self->must_reach && !s->disturbed)
         st = p2p_fail(P2P_EPROTO, "it ends in round %u without the tolerance: %s", event->round, event->error.text);

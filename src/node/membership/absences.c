@@ -58,6 +58,16 @@ p2pi_absences_lacks(const p2pi_absences *self, uint32_t rank)
     return 0;
 }
 
+size_t
+p2pi_absences_lacking(const p2pi_absences *self)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < self->count; i++)
+        count += self->list[i].until == P2P_STILL_ABSENT;
+    return count;
+}
+
 void
 p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from)
 {

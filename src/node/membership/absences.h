@@ -17,6 +17,8 @@ void p2pi_absences_join(p2pi_absences *self, const p2pi_node_state *node);
 void p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uint32_t *reached);
 /** Returns 1 if the node with this rank is absent now. */
 int p2pi_absences_lacks(const p2pi_absences *self, uint32_t rank);
+/** Number of nodes that are absent now. */
+size_t p2pi_absences_lacking(const p2pi_absences *self);
 /** Copy the list of another record. Without memory, the list stays as it is. */
 void p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from);
 /** The list for a report. */

@@ -25,11 +25,18 @@ p2pi_recording_point(const p2pi_machine *self)
                                                  : p2pi_engine_iterate(self->engine);
 }
 
-/* A node that fails or returns after the last check changes neither the solution nor its bound. */
+/*
+ * A node that fails or returns after the last check changes neither the solution nor its bound. But a link-state update
+ * can be late. The list from the start of the check then does not fit the number of its terms.
+ */
 static p2pi_absences *
 absences_of(p2pi_machine *self)
 {
-    return self->end.reason == P2P_END_TOLERANCE ? &self->checked : p2pi_link_state_absences(self->link_state);
+    const size_t left_out = p2p_swarm_size(self->node.swarm) - p2pi_optimality_verdict(self->optimality).nodes;
+
+    if (self->end.reason == P2P_END_TOLERANCE && p2pi_absences_lacking(&self->checked) == left_out)
+        return &self->checked;
+    return p2pi_link_state_absences(self->link_state);
 }
 
 void
