@@ -52,6 +52,9 @@ cat >Makefile <<MAKE
 all: libcore.la
 libcore.la:
 	echo "build ${PWD##*/}" >>$work/done && touch libcore.la
+test:
+	echo "\$(T) \$(PYTHON) \$(PYTEST_ADDOPTS)" >>$work/done
+	echo ":test-result: PASS a" >a.trs && mkdir -p tests && echo "ok 2 - b # SKIP no GPU" >tests/python.log
 check check-valgrind: all
 	echo "\$@ ${PWD##*/}" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo ":test-result: $result a" >a.trs
 	echo "ok   a 1 s"
@@ -71,10 +74,15 @@ SH
 printf '#!/bin/sh\necho 0\n' >"$work/bin/id"
 chmod +x "$work/tree/configure"
 export work
+unset FRAMEWORKS
+# The machine has all programs of this one, except micromamba.
+mkdir "$work/system"
+for folder in /usr/bin /bin; do ln -s "$folder"/* "$work/system" 2>/dev/null; done
+rm -f "$work/system/micromamba"
 # try COMMAND...: sets $status, $said, its last line $last, and the sorted list $done of the work.
 try() {
     : >"$work/done"
-    said=$(cd "$work/tree" && MAKEFLAGS= PATH=$work/bin:$PATH "$@" 2>&1)
+    said=$(cd "$work/tree" && MAKEFLAGS= PATH=$work/bin:$work/system "$@" 2>&1)
     status=$?
     last=$(echo "$said" | tail -n 1)
     done=$(LC_ALL=C sort "$work/done" | paste -s -d ,)
@@ -93,6 +101,24 @@ try env DIES=sanitize tools/setup check-all
 check "check-all runs the suites of gcc again after a change" "$done" \
     "check clang,check gcc,check sanitize,check-valgrind gcc"
 check "a check that leaves no result is a failure" "$status $last" "1 5 passed, 1 failed"
+check "without micromamba, check-all reports what it skips" "$(echo "$said" | grep -c '^== frameworks: skipped')" 1
+
+cat >"$work/bin/micromamba" <<'SH'
+#!/bin/sh
+echo "micromamba $6 $7 $8 $9" >>"$work/done"
+mkdir -p "$5/bin" && cp /bin/true "$5/bin/python"
+SH
+chmod +x "$work/bin/micromamba"
+mkdir -p "$work/tree/python/tests"
+echo 'pytest.importorskip("torch")' >"$work/tree/python/tests/test_a.py"
+echo 'import numpy' >"$work/tree/python/tests/test_b.py"
+try tools/setup check-all
+check "check-all runs the tests of torch with packages of conda-forge" "$status $last: ${done#*valgrind gcc,}" \
+    "0 7 passed, 0 failed: micromamba --override-channels -c conda-forge pytorch-cpu,\
+python $work/tree/build/conda-forge/bin/python test_a.py"
+check "and names each skipped test" "$(echo "$said" | grep 'frameworks: skipped')" "frameworks: skipped b: no GPU"
+try env FRAMEWORKS=/opt/torch tools/setup check-all
+check "FRAMEWORKS replaces the installation" "${done#*valgrind gcc,}" "python /opt/torch/bin/python test_a.py"
 
 select_suites() { "$SRCDIR/tools/select-suites" "$1" check_base.log tests/man.log tests/swarm/run.log 2>&1; }
 check "make test finds programs and scripts" "$(echo $(select_suites "run base"))" "tests/swarm/run.log check_base.log"
