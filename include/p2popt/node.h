@@ -210,6 +210,7 @@ typedef char *p2p_ask_fn(void *user);
 
 struct p2p_health;
 struct p2p_neighbour;
+struct p2p_model;
 
 /**
  * Called on the node's thread about once a second, before each report, and at the end. The structs (health.h) are
@@ -225,9 +226,9 @@ enum {
 
 /** Set all bytes to 0, then fill the members that you need. Members that an older program lacks count as 0. */
 typedef struct {
-    size_t size;      /* sizeof(p2p_node_config) */
-    p2p_swarm *swarm; /* borrowed until the node is destroyed */
-    size_t rank;
+    size_t size;                  /* sizeof(p2p_node_config) */
+    p2p_swarm *swarm;             /* borrowed until the node is destroyed */
+    size_t rank;                  /* p2p_swarm_rank_of finds it from the key */
     const p2p_identity *identity; /* copied; NULL unless security is curve */
     p2p_problem *problem;         /* borrowed; NULL: made from the swarm's problem and data */
     const char *listen;           /* endpoint to bind ("tcp://0.0.0.0:5600"); NULL: the endpoint in the swarm */
@@ -258,6 +259,12 @@ typedef struct {
      * NULL: none. The run then fails with P2P_EREFUSED if there is such a level. See p2popt-data(7).
      */
     const char *allow_rare;
+    /**
+     * A trained model (model.h) that gives x_0 of a built-in problem; borrowed. NULL: none. Its features and classes
+     * are matched by name, and others begin as usual. The nodes take the x_0 of one node that has a model. A checkpoint
+     * has precedence. The run fails with P2P_EINVAL if the model does not fit the problem.
+     */
+    const struct p2p_model *start;
 } p2p_node_config;
 
 /**

@@ -29,6 +29,14 @@ P2P_API p2p_status p2p_swarm_read(p2p_swarm **out, const char *path);
 
 /** Write the description with a comment on every key; the file appears whole or not at all. */
 P2P_API p2p_status p2p_swarm_write(const p2p_swarm *self, const char *path);
+
+/** As p2p_swarm_read, from a text. `origin` stands for the name of the file in errors. It opens no file. */
+P2P_API p2p_status p2p_swarm_from_text(p2p_swarm **out, const char *origin, const char *text);
+/** The text that p2p_swarm_write writes. The caller frees it. P2P_EINVAL: a node has no endpoint; P2P_ENOMEM. */
+P2P_API p2p_status p2p_swarm_to_text(const p2p_swarm *self, char **text);
+
+/** A new description with the keys of another one, and without nodes. It can be changed. P2P_ENOMEM. */
+P2P_API p2p_status p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from);
 P2P_API void p2p_swarm_destroy(p2p_swarm **self);
 
 /** The keys of a description (method, compressor, topology, rounds, ...), with types, defaults, ranges, help. */
@@ -72,6 +80,30 @@ P2P_API const char *p2p_swarm_endpoint(const p2p_swarm *self, size_t rank);
 P2P_API const char *p2p_swarm_public_key(const p2p_swarm *self, size_t rank);
 /** The key that a node signs with (p2p_identity_signing_key); needed for digest-every. P2P_EINVAL: no node, no key. */
 P2P_API p2p_status p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key);
+/** Z85 key that verifies the signatures of a node, or NULL. */
+P2P_API const char *p2p_swarm_signing_key(const p2p_swarm *self, size_t rank);
+/** Find the node that has a public key, such as that of the own p2p_identity. P2P_EREFUSED: there is none. */
+P2P_API p2p_status p2p_swarm_rank_of(const p2p_swarm *self, const char *public_key, size_t *rank);
+
+/** Bytes of the name of a node, with its NUL. */
+enum { P2P_NAME_MAX = 64 };
+
+/**
+ * Name a node, for logs and model files.
+ *
+ * @param name printable UTF-8 without a comma, and not only digits.
+ * @return P2P_OK; P2P_EINVAL: there is no such node, the name is invalid, or another node has it.
+ */
+P2P_API p2p_status p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name);
+/** Name of a node, or NULL. */
+P2P_API const char *p2p_swarm_node_name(const p2p_swarm *self, size_t rank);
+
+typedef struct {
+    char s[P2P_NAME_MAX + 32];
+} p2p_node_label;
+
+/** The words for a node in messages: "node 2 (bonn)", or "node 2" if it has no name or self is NULL. */
+P2P_API p2p_node_label p2p_swarm_label(const p2p_swarm *self, size_t rank);
 
 /**
  * Check the description as a whole and build its topology (owned by self, the same at each call).

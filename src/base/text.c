@@ -42,3 +42,39 @@ p2pi_text_is_printable(const char *text)
             return 0;
     return 1;
 }
+
+/* Returns the code point at *text and advances, or returns 0 for an invalid sequence. */
+static unsigned long
+next_code_point(const unsigned char **text)
+{
+    static const unsigned long least[] = { 0, 0x80, 0x800, 0x10000 };
+    const unsigned first = *(*text)++;
+    const unsigned further = first >= 0xf0 ? 3 : first >= 0xe0 ? 2 : first >= 0xc0;
+    unsigned long point = further > 0 ? first & (0x3fu >> further) : first;
+
+    if (first >= 0xf8 || (first & 0xc0) == 0x80)
+        return 0;
+    for (unsigned i = 0; i < further; i++) {
+        if ((**text & 0xc0) != 0x80)
+            return 0;
+        point = point << 6 | (*(*text)++ & 0x3fu);
+    }
+    return point < least[further] || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff) ? 0 : point;
+}
+
+int
+p2pi_text_is_plain_utf8(const char *text)
+{
+    static const unsigned long controls[][2] = { { 0, 0x1f },        { 0x7f, 0x9f },     { 0x200e, 0x200f },
+                                                 { 0x2028, 0x202e }, { 0x2060, 0x206f }, { 0xfeff, 0xfeff },
+                                                 { 0xfffe, 0xffff } };
+
+    for (const unsigned char *at = (const unsigned char *)text; *at != '\0';) {
+        const unsigned long point = next_code_point(&at);
+
+        for (size_t i = 0; i < sizeof controls / sizeof *controls; i++)
+            if (point >= controls[i][0] && point <= controls[i][1])
+                return 0;
+    }
+    return 1;
+}

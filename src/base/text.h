@@ -13,6 +13,9 @@ void p2pi_text_vappend(char *text, size_t cap, const char *format, va_list args)
 /** Returns 1 if the text has no control characters of ASCII. */
 int p2pi_text_is_printable(const char *text);
 
+/** Returns 1 if the text is valid UTF-8 without control characters, such as those that reverse its direction. */
+int p2pi_text_is_plain_utf8(const char *text);
+
 /** A double in the fewest digits that read back to the same value. */
 void p2pi_text_real(char *text, size_t cap, double value);
 

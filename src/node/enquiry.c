@@ -51,7 +51,7 @@ name_sender(p2pi_header *h, const p2p_swarm *swarm, const p2p_identity *identity
         return st;
     if (secure && p2p_swarm_public_key(swarm, receiver) == NULL)
         return p2p_fail(P2P_EINVAL, "node %zu: the swarm description has no key for it", receiver);
-    if (secure && (st = p2pi_swarm_rank_of(swarm, identity->public_key, &sender)) != P2P_OK)
+    if (secure && (st = p2p_swarm_rank_of(swarm, identity->public_key, &sender)) != P2P_OK)
         return st;
     if (stops && sender != receiver)
         return p2p_fail(P2P_EREFUSED, "the key of node %zu cannot stop node %zu: expected its own key", sender,

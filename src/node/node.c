@@ -179,7 +179,7 @@ p2p_node_open(p2p_node **out, const char *swarm_file, const char *key_file, p2p_
     if ((st = p2p_swarm_read(&config.swarm, swarm_file)) == P2P_OK &&
         (st = p2p_identity_read(&identity, key_file)) == P2P_OK &&
         (st = p2pi_swarm_check_key_pair(config.swarm, 1)) == P2P_OK &&
-        (st = p2pi_swarm_rank_of(config.swarm, identity.public_key, &config.rank)) == P2P_OK &&
+        (st = p2p_swarm_rank_of(config.swarm, identity.public_key, &config.rank)) == P2P_OK &&
         (st = p2p_node_new(out, &config)) == P2P_OK)
         (*out)->own_swarm = config.swarm;
     else

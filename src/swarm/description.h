@@ -24,7 +24,8 @@ typedef struct {
     char *endpoint;      /* or NULL */
     char public_key[41]; /* empty: none */
     char signing_key[41];
-    unsigned line; /* of the file; 0: none */
+    char name[P2P_NAME_MAX]; /* empty: none */
+    unsigned line;           /* of the file; 0: none */
 } p2pi_member;
 
 struct p2p_swarm {
@@ -55,11 +56,5 @@ p2p_status p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status s
 
 /** P2P_EINVAL unless a key pair is given exactly if security is curve. A description must not switch off encryption. */
 p2p_status p2pi_swarm_check_key_pair(const p2p_swarm *self, int given);
-
-/** Find the node that has a public key. P2P_EREFUSED. */
-p2p_status p2pi_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank);
-
-/** Z85 key with which a node signs, or NULL. */
-const char *p2pi_swarm_signing_key(const p2p_swarm *self, size_t rank);
 
 #endif

@@ -131,6 +131,23 @@ p2p_swarm_new(p2p_swarm **out)
     return P2P_OK;
 }
 
+p2p_status
+p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from)
+{
+    p2p_status st = p2p_swarm_new(out);
+
+    if (st != P2P_OK)
+        return st;
+    if (from == NULL) {
+        p2p_swarm_destroy(out);
+        return p2pi_fail_null(__func__);
+    }
+    (*out)->values = from->values;
+    memcpy((*out)->text, from->text, sizeof from->text);
+    memcpy((*out)->given, from->given, sizeof from->given);
+    return P2P_OK;
+}
+
 void
 p2p_swarm_destroy(p2p_swarm **self)
 {
@@ -358,6 +375,58 @@ p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key)
     return P2P_OK;
 }
 
+/* A name must not look like a rank, or like a list. */
+static int
+is_name(const char *name)
+{
+    const size_t length = strlen(name);
+
+    return length < P2P_NAME_MAX && strspn(name, "0123456789 ") < length && strchr(name, ',') == NULL &&
+           p2pi_text_is_plain_utf8(name);
+}
+
+p2p_status
+p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name)
+{
+    const p2p_status st = fixed(self);
+
+    if (st != P2P_OK)
+        return st;
+    if (name == NULL)
+        return p2pi_fail_null(__func__);
+    if (rank >= self->count)
+        return p2p_fail(P2P_EINVAL, "node %zu: there are %zu", rank, self->count);
+    if (!is_name(name))
+        return p2p_fail(P2P_EINVAL,
+                        "node %zu: name \"%s\": expected up to %d bytes of printable UTF-8, without a comma, and "
+                        "not only digits",
+                        rank, p2pi_text_is_plain_utf8(name) && strlen(name) < 200 ? name : "...", P2P_NAME_MAX - 1);
+    for (size_t other = 0; other < self->count; other++)
+        if (other != rank && strcmp(self->members[other].name, name) == 0)
+            return p2p_fail(P2P_EINVAL, "node %zu: name \"%s\" already belongs to node %zu", rank, name, other);
+    strcpy(self->members[rank].name, name);
+    return P2P_OK;
+}
+
+const char *
+p2p_swarm_node_name(const p2p_swarm *self, size_t rank)
+{
+    return self != NULL && rank < self->count && self->members[rank].name[0] ? self->members[rank].name : NULL;
+}
+
+p2p_node_label
+p2p_swarm_label(const p2p_swarm *self, size_t rank)
+{
+    const char *name = p2p_swarm_node_name(self, rank);
+    p2p_node_label label;
+
+    if (name != NULL)
+        snprintf(label.s, sizeof label.s, "node %zu (%s)", rank, name);
+    else
+        snprintf(label.s, sizeof label.s, "node %zu", rank);
+    return label;
+}
+
 p2p_status
 p2p_swarm_add_identity(p2p_swarm *self, const char *endpoint, const p2p_identity *identity)
 {
@@ -420,7 +489,7 @@ p2p_swarm_public_key(const p2p_swarm *self, size_t rank)
 }
 
 const char *
-p2pi_swarm_signing_key(const p2p_swarm *self, size_t rank)
+p2p_swarm_signing_key(const p2p_swarm *self, size_t rank)
 {
     return self != NULL && rank < self->count && self->members[rank].signing_key[0] ? self->members[rank].signing_key
                                                                                     : NULL;
@@ -441,8 +510,10 @@ p2pi_swarm_check_key_pair(const p2p_swarm *self, int given)
 }
 
 p2p_status
-p2pi_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank)
+p2p_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank)
 {
+    if (self == NULL || key == NULL || rank == NULL)
+        return p2pi_fail_null(__func__);
     for (*rank = 0; *rank < self->count && key[0] != '\0'; ++*rank)
         if (strcmp(self->members[*rank].public_key, key) == 0)
             return P2P_OK;

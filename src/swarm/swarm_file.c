@@ -98,12 +98,14 @@ static p2p_status
 read_node(reading *r)
 {
     char endpoint[P2P_TEXT_MAX] = "", key[P2P_TEXT_MAX] = "", signing[P2P_TEXT_MAX] = "";
+    char site[P2P_TEXT_MAX] = "";
     unsigned line = line_of(r);
     p2p_status st;
 
     while ((st = next(r)) == P2P_OK && r->event.type != YAML_MAPPING_END_EVENT) {
         const char *name = scalar(r);
         char *into = name == NULL                       ? NULL
+                     : strcmp(name, "name") == 0        ? site
                      : strcmp(name, "endpoint") == 0    ? endpoint
                      : strcmp(name, "key") == 0         ? key
                      : strcmp(name, "signing-key") == 0 ? signing
@@ -111,9 +113,9 @@ read_node(reading *r)
 
         if (into == NULL)
             return p2p_fail(
-                P2P_EPARSE, "%s:%u: node %zu: key \"%.40s\": unknown; allowed: endpoint, key, signing-key%s", r->path,
-                line_of(r), r->swarm->count, name ? name : "",
-                p2p_suggest(&(p2p_suggestion){ 0 }, name, name ? strlen(name) : 0, "endpoint|key|signing-key"));
+                P2P_EPARSE, "%s:%u: node %zu: key \"%.40s\": unknown; allowed: name, endpoint, key, signing-key%s",
+                r->path, line_of(r), r->swarm->count, name ? name : "",
+                p2p_suggest(&(p2p_suggestion){ 0 }, name, name ? strlen(name) : 0, "name|endpoint|key|signing-key"));
         if (*into != '\0')
             return p2p_fail(P2P_EPARSE, "%s:%u: node %zu: \"%s\" is given twice", r->path, line_of(r),
                             r->swarm->count, name);
@@ -125,6 +127,7 @@ read_node(reading *r)
     if (endpoint[0] == '\0')
         return p2p_fail(P2P_EPARSE, "%s:%u: node %zu has no endpoint", r->path, line, r->swarm->count);
     if ((st = p2p_swarm_add(r->swarm, endpoint, key[0] ? key : NULL)) != P2P_OK ||
+        (site[0] && (st = p2p_swarm_set_node_name(r->swarm, r->swarm->count - 1, site)) != P2P_OK) ||
         (signing[0] && (st = p2p_swarm_set_signing_key(r->swarm, r->swarm->count - 1, signing)) != P2P_OK))
         return here(r, line, st);
     r->swarm->members[r->swarm->count - 1].line = line;
@@ -240,6 +243,16 @@ p2p_swarm_read(p2p_swarm **out, const char *path)
     return st;
 }
 
+p2p_status
+p2p_swarm_from_text(p2p_swarm **out, const char *origin, const char *text)
+{
+    if (out != NULL)
+        *out = NULL;
+    if (out == NULL || origin == NULL || text == NULL)
+        return p2pi_fail_null(__func__);
+    return p2pi_swarm_parse(out, origin, (const uint8_t *)text, strlen(text));
+}
+
 /* Write a prefix and a double-quoted scalar of YAML. */
 static void
 write_quoted(FILE *out, const char *prefix, const char *text)
@@ -287,34 +300,77 @@ write_key(FILE *out, const p2p_option *option, const char *value)
     fputc('\n', out);
 }
 
+static void
+write_member(FILE *out, const p2pi_member *member)
+{
+    if (member->name[0] != '\0')
+        write_quoted(out, "  - name: ", member->name);
+    write_quoted(out, member->name[0] != '\0' ? "\n    endpoint: " : "  - endpoint: ", member->endpoint);
+    if (member->public_key[0] != '\0')
+        write_quoted(out, "\n    key: ", member->public_key);
+    if (member->signing_key[0] != '\0')
+        write_quoted(out, "\n    signing-key: ", member->signing_key);
+    fputc('\n', out);
+}
+
+static void
+write_description(FILE *out, const p2p_swarm *self)
+{
+    const p2p_option *all = p2p_swarm_options();
+
+    fputs("# A swarm of p2popt: the common settings and the addresses of its nodes. See p2popt-swarm(5).\n", out);
+    for (size_t i = 0; all[i].key != NULL; i++)
+        write_key(out, &all[i], self->text[i]);
+    fputs("\n# The nodes in the order of their numbers, from 0: where each listens, and its public key.\n", out);
+    fputs(self->count > 0 ? "nodes:\n" : "nodes: []\n", out);
+    for (size_t i = 0; i < self->count; i++)
+        write_member(out, &self->members[i]);
+}
+
+static p2p_status
+check_endpoints(const p2p_swarm *self, const char *place)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (self->members[i].endpoint == NULL)
+            return p2p_fail(P2P_EINVAL, "%s: node %zu has no endpoint", place, i);
+    return P2P_OK;
+}
+
 p2p_status
 p2p_swarm_write(const p2p_swarm *self, const char *path)
 {
-    const p2p_option *all = p2p_swarm_options();
     p2pi_new_file file;
     p2p_status st;
 
     if (self == NULL || path == NULL)
         return p2pi_fail_null(__func__);
-    for (size_t i = 0; i < self->count; i++)
-        if (self->members[i].endpoint == NULL)
-            return p2p_fail(P2P_EINVAL, "%s: node %zu has no endpoint", path, i);
-    if ((st = p2pi_file_begin(&file, path, P2PI_FILE_UMASK)) != P2P_OK)
+    if ((st = check_endpoints(self, path)) != P2P_OK ||
+        (st = p2pi_file_begin(&file, path, P2PI_FILE_UMASK)) != P2P_OK)
         return st;
-    fputs("# A swarm of p2popt: the common settings and the addresses of its nodes. See p2popt-swarm(5).\n",
-          file.stream);
-    for (size_t i = 0; all[i].key != NULL; i++)
-        write_key(file.stream, &all[i], self->text[i]);
-    fputs("\n# The nodes in the order of their numbers, from 0: where each listens, and its public key.\n",
-          file.stream);
-    fputs(self->count > 0 ? "nodes:\n" : "nodes: []\n", file.stream);
-    for (size_t i = 0; i < self->count; i++) {
-        write_quoted(file.stream, "  - endpoint: ", self->members[i].endpoint);
-        if (self->members[i].public_key[0] != '\0')
-            write_quoted(file.stream, "\n    key: ", self->members[i].public_key);
-        if (self->members[i].signing_key[0] != '\0')
-            write_quoted(file.stream, "\n    signing-key: ", self->members[i].signing_key);
-        fputc('\n', file.stream);
-    }
+    write_description(file.stream, self);
     return p2pi_file_commit(&file);
+}
+
+p2p_status
+p2p_swarm_to_text(const p2p_swarm *self, char **text)
+{
+    size_t length = 0;
+    FILE *out;
+    int failed;
+
+    if (text != NULL)
+        *text = NULL;
+    if (self == NULL || text == NULL)
+        return p2pi_fail_null(__func__);
+    if (check_endpoints(self, "swarm") != P2P_OK)
+        return P2P_EINVAL;
+    if ((out = open_memstream(text, &length)) == NULL)
+        return p2pi_fail_memory("swarm", BUFSIZ);
+    write_description(out, self);
+    failed = ferror(out);
+    if (fclose(out) == 0 && !failed && *text != NULL)
+        return P2P_OK;
+    free(*text);
+    *text = NULL;
+    return p2pi_fail_memory("swarm", length);
 }

@@ -34,7 +34,8 @@ compare(const p2p_swarm *a, const p2p_swarm *b)
     for (size_t i = 0; i < p2p_swarm_size(a); i++)
         require(same(p2p_swarm_endpoint(a, i), p2p_swarm_endpoint(b, i)) &&
                 same(p2p_swarm_public_key(a, i), p2p_swarm_public_key(b, i)) &&
-                same(p2pi_swarm_signing_key(a, i), p2pi_swarm_signing_key(b, i)));
+                same(p2p_swarm_node_name(a, i), p2p_swarm_node_name(b, i)) &&
+                same(p2p_swarm_signing_key(a, i), p2p_swarm_signing_key(b, i)));
 }
 
 int

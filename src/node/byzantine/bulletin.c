@@ -49,7 +49,7 @@ take_keys(p2pi_bulletin *self)
     if (!self->config.forwards || self->config.identity == NULL)
         return P2P_OK;
     for (size_t rank = 0; rank < self->nodes; rank++)
-        if (!self->node->layout->vacant[rank] && p2pi_swarm_signing_key(self->node->swarm, rank) == NULL)
+        if (!self->node->layout->vacant[rank] && p2p_swarm_signing_key(self->node->swarm, rank) == NULL)
             return p2p_fail(P2P_ENOTSUP,
                             "node %zu has no signing-key, which a robust swarm with shard own needs on topology %s: "
                             "add it to the description, or use topology complete",
@@ -73,7 +73,7 @@ write_signed(const p2pi_bulletin *self, const entry *e, uint8_t out[SIGNED])
 static int
 is_signed(const p2pi_bulletin *self, const entry *e, const uint8_t *signature)
 {
-    const char *text = p2pi_swarm_signing_key(self->node->swarm, e->author);
+    const char *text = p2p_swarm_signing_key(self->node->swarm, e->author);
     uint8_t key[P2PI_SIGNING_PUBLIC], bytes[SIGNED];
 
     write_signed(self, e, bytes);

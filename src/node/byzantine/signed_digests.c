@@ -45,7 +45,7 @@ struct p2pi_signed_digests {
 static int
 decode_key(const p2p_swarm *swarm, size_t rank, signing_key key)
 {
-    const char *text = p2pi_swarm_signing_key(swarm, rank);
+    const char *text = p2p_swarm_signing_key(swarm, rank);
 
     memset(key, 0, sizeof(signing_key));
     return text != NULL ? zmq_z85_decode(key, text) != NULL : p2p_swarm_public_key(swarm, rank) == NULL;
@@ -85,7 +85,7 @@ take_keys(p2pi_signed_digests *self, const p2p_identity *identity)
     p2pi_signed_digests_renew(self);
     if (memcmp(own, self->of[node->rank].key, sizeof own) != 0)
         return p2p_fail(P2P_EREFUSED, "node %u: its signing-key is %s, the swarm description has %s", node->rank,
-                        zmq_z85_encode(text, own, sizeof own), p2pi_swarm_signing_key(node->swarm, node->rank));
+                        zmq_z85_encode(text, own, sizeof own), p2p_swarm_signing_key(node->swarm, node->rank));
     return P2P_OK;
 }
 

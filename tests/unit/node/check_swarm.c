@@ -235,10 +235,52 @@ START_TEST(what_is_written_reads_back)
         ck_assert_str_eq(p2p_swarm_endpoint(read, i), p2p_swarm_endpoint(s, i));
         ck_assert_str_eq(p2p_swarm_public_key(read, i), p2p_swarm_public_key(s, i));
     }
-    ck_assert_ptr_null(p2pi_swarm_signing_key(read, 0));
-    ck_assert_str_eq(p2pi_swarm_signing_key(read, 1), KEY_A);
+    ck_assert_ptr_null(p2p_swarm_signing_key(read, 0));
+    ck_assert_str_eq(p2p_swarm_signing_key(read, 1), KEY_A);
     p2p_swarm_destroy(&read);
     p2p_swarm_destroy(&s);
+}
+END_TEST
+
+START_TEST(nodes_have_names)
+{
+    static const char *const invalid[] = { "", "12", "a,b", "a\nb", "\xff", "\xc3", "\xc0\xaf", "\xc2\x9b" };
+    p2p_swarm *s, *read;
+    char *text;
+    size_t rank;
+
+    ck_ok(p2p_swarm_new(&s));
+    ck_ok(p2p_swarm_add(s, "tcp://a:1", KEY_A));
+    ck_ok(p2p_swarm_add(s, "tcp://b:1", KEY_B));
+    for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++)
+        ck_fails(p2p_swarm_set_node_name(s, 0, invalid[i]), P2P_EINVAL, "expected up to 63 bytes");
+    ck_ok(p2p_swarm_set_node_name(s, 1, "K\xc3\xb6ln \"2\""));
+    ck_fails(p2p_swarm_set_node_name(s, 0, "K\xc3\xb6ln \"2\""), P2P_EINVAL, "already belongs to node 1");
+    ck_ok(p2p_swarm_to_text(s, &text));
+    ck_ok(p2p_swarm_from_text(&read, "text", text));
+    ck_assert_str_eq(p2p_swarm_label(read, 0).s, "node 0");
+    ck_assert_str_eq(p2p_swarm_label(read, 1).s, "node 1 (K\xc3\xb6ln \"2\")");
+    ck_ok(p2p_swarm_rank_of(read, KEY_B, &rank));
+    ck_assert_uint_eq(rank, 1);
+    free(text);
+    p2p_swarm_destroy(&read);
+    p2p_swarm_destroy(&s);
+}
+END_TEST
+
+START_TEST(a_copy_of_the_settings_takes_other_nodes)
+{
+    const p2p_topology *t;
+    p2p_swarm *s, *copy;
+
+    ck_ok(p2p_swarm_from_text(&s, "text", "rounds: 7\nnodes:\n  - endpoint: tcp://a:1\n"));
+    ck_ok(p2p_swarm_topology(s, &t));
+    ck_ok(p2p_swarm_copy_settings(&copy, s));
+    p2p_swarm_destroy(&s);
+    ck_assert_str_eq(p2p_swarm_get(copy, "rounds"), "7");
+    ck_assert_uint_eq(p2p_swarm_size(copy), 0);
+    ck_ok(p2p_swarm_add(copy, "tcp://b:1", KEY_B));
+    p2p_swarm_destroy(&copy);
 }
 END_TEST
 
@@ -261,7 +303,7 @@ START_TEST(bad_files_name_the_line)
         { "nodes: 3\n", ":1: expected a list of nodes", P2P_EPARSE },
         { "nodes:\n  - tcp://a:1\n", ":2: expected a node", P2P_EPARSE },
         { "nodes:\n  - endpoint: tcp://a:1\n    port: 5\n",
-          ":3: node 0: key \"port\": unknown; allowed: endpoint, key", P2P_EPARSE },
+          ":3: node 0: key \"port\": unknown; allowed: name, endpoint, key", P2P_EPARSE },
         { "nodes:\n  - endpoint: x\n", ":2: node 0: endpoint \"x\": expected tcp://", P2P_EINVAL },
         { "nodes:\n  - key: \"" KEY_A "\"\n", ":2: node 0 has no endpoint", P2P_EPARSE },
         { "nodes:\n  - endpoint: tcp://a:1\n    endpoint: tcp://a:2\n", ":3: node 0: \"endpoint\" is given twice",
@@ -351,6 +393,8 @@ swarm_suite(void)
     tcase_add_test(tc, a_description_in_use_is_fixed);
     tcase_add_test(tc, the_spec_may_count_the_nodes);
     tcase_add_test(tc, what_is_written_reads_back);
+    tcase_add_test(tc, nodes_have_names);
+    tcase_add_test(tc, a_copy_of_the_settings_takes_other_nodes);
     tcase_add_loop_test(tc, bad_files_name_the_line, 0, 21);
     tcase_add_test(tc, later_faults_name_the_line_too);
     tcase_add_test(tc, missing_files_are_reported);
