@@ -52,7 +52,7 @@ agrees() {
 }
 check "coefficients, probabilities, accuracy and AUC agree with scikit-learn to 1e-6" agrees
 described() {
-    is "$(model sites | json rows | xargs)" "60 45 20" rows && is "$(model classes)" '["healthy","ill"]' classes &&
+    is "$(model sites | json rows | xargs)" "300 220 140" rows && is "$(model classes)" '["healthy","ill"]' classes &&
         is "$(model reached) $(model failed_sites) $(model f_is_estimate)" "true [] false" run &&
         is "$(model warnings)" "[]" warnings
 }
