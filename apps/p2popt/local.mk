@@ -32,6 +32,7 @@ p2popt_SOURCES = \
 	%D%/operate/node_validation.c %D%/operate/node_validation.h \
 	%D%/operate/probe_command.c \
 	%D%/operate/service_notify.c %D%/operate/service_notify.h \
+	%D%/operate/site_arguments.c %D%/operate/site_arguments.h \
 	%D%/operate/status_command.c \
 	%D%/operate/stop_command.c \
 	%D%/operate/status_page.c %D%/operate/status_page.h \

@@ -254,9 +254,14 @@ typedef struct {
     int background;
     p2p_health_fn *on_health; /* also used by p2p_swarm_run */
     p2p_problem *validation;  /* held-out samples for reports with `values`; borrowed. Not used by p2p_swarm_run */
+
+    /* The next four members protect the own table of a site (shard=own). See privacy.h and p2popt-privacy(7). */
+    const char *limits; /* such as "rows=50,sites=4", or "none"; NULL: the defaults */
+    int allow_unmasked; /* 1: the operator agrees that other sites see sums of this site alone */
+    const char *record; /* file to which the node appends what it has sent, to whom and when; NULL: none */
     /**
-     * Columns of the own table whose levels or classes may leave this site with fewer than 3 rows, such as "town/label".
-     * NULL: none. The run then fails with P2P_EREFUSED if there is such a level. See p2popt-data(7).
+     * Columns of the own table whose levels or classes may leave this site with fewer rows than the limit `level-rows`,
+     * such as "town/label". NULL: none.
      */
     const char *allow_rare;
     /**

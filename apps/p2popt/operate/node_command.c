@@ -334,7 +334,6 @@ run_node(node_run *run)
                                .on_round = on_round,
                                .on_health = on_health,
                                .user = run,
-                               .allow_rare = run->request.allow_rare,
                                .byzantine = run->request.byzantine,
                                .values = run->request.report_fd < 0 };
     p2p_identity identity;
@@ -348,6 +347,7 @@ run_node(node_run *run)
     if (run->request.certificate != NULL && (st = certificate_read(run->request.certificate, &identity)) == P2P_OK)
         config.identity = &identity;
     saving_prepare(&run->request.saving, &config);
+    site_prepare(&run->request.site, run->request.output, &config);
     reading = run;
     catch_signals(run);
     if (st == P2P_OK && (st = open_folders(run)) == P2P_OK && config.values)

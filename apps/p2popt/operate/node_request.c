@@ -17,7 +17,6 @@ enum {
     OPTION_REPORT_EVERY,
     OPTION_JSON,
     OPTION_ALLOW_MISSING,
-    OPTION_ALLOW_RARE,
     OPTION_LOG,
     OPTION_LOG_LEVEL,
     OPTION_CONTROL,
@@ -38,8 +37,7 @@ const command_option node_options[] = {
     { "output", OPTION_OUTPUT, "DIR", "folder for model.json, node-I.npy and node-I.jsonl" },
     FORCE_OPTION,
     WEB_OPTION(OPTION_WEB),
-    OPTION_GROUP(GROUP_DATA),
-    { "allow-rare", OPTION_ALLOW_RARE, "COLUMN[/...]", "let levels with fewer than 3 rows leave this site" },
+    SITE_OPTIONS,
     OPTION_GROUP(GROUP_NETWORK),
     { "listen", OPTION_LISTEN, "ENDPOINT", "endpoint to bind [from the description]" },
     { "control", OPTION_CONTROL, "FILE", "socket for p2popt status, stop and admit, for this user only" },
@@ -114,9 +112,6 @@ take_option(node_request *self, const command *cmd, int opt)
     case OPTION_ALLOW_MISSING:
         self->allow_missing = 1;
         break;
-    case OPTION_ALLOW_RARE:
-        self->allow_rare = optarg;
-        break;
     case OPTION_LOG:
         self->log = optarg;
         break;
@@ -146,7 +141,7 @@ node_request_read(node_request *self, const command *cmd, web_page *page, int ar
     while ((opt = command_next_option(cmd, argc, argv)) != -1)
         if (opt == OPTION_WEB)
             web_page_take(page, cmd, argc, argv);
-        else
+        else if (!site_take(&self->site, opt, optarg))
             take_option(self, cmd, opt);
     command_no_operands(cmd, argc, argv);
     saving_check(cmd, &self->saving);

@@ -3,15 +3,17 @@
 #define NODE_REQUEST_H
 
 #include "common/saving_arguments.h"
+#include "operate/site_arguments.h"
 #include "web/web_page.h"
 
 typedef struct {
-    const char *description, *certificate, *listen, *output, *control, *metrics_listen, *log, *allow_rare;
+    const char *description, *certificate, *listen, *output, *control, *metrics_listen, *log;
     const char *byzantine;          /* ATTACK@NODES; NULL: none */
     char attack[P2P_TEXT_MAX + 32]; /* holds `byzantine` if the user has named no nodes */
     size_t rank;
     uint32_t report_every;
     saving_arguments saving;
+    site_arguments site;
     int log_level, json, allow_missing;
     int replaces; /* an earlier result need not be kept */
 

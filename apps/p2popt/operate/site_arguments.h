@@ -1,0 +1,32 @@
+/* The options by which the operator of a site protects its table. See p2popt-privacy(7). */
+#ifndef SITE_ARGUMENTS_H
+#define SITE_ARGUMENTS_H
+
+#include "common/command.h"
+
+enum { OPTION_LIMITS = 650, OPTION_ALLOW_RARE, OPTION_ALLOW_UNMASKED, OPTION_RECORD, OPTION_DRY_RUN };
+
+/* clang-format off */
+#define SITE_OPTIONS                                                                                                 \
+    OPTION_GROUP("Privacy of the own table"),                                                                        \
+    { "dry-run", OPTION_DRY_RUN, NULL, "print everything that would leave this site, and send nothing" },            \
+    { "limits", OPTION_LIMITS, "LIMITS", "limits of this site [rows=20,level-rows=3,parameters=33%,sites=3]" },      \
+    { "allow-rare", OPTION_ALLOW_RARE, "COLUMN[/...]", "columns to which the limit level-rows does not apply" },     \
+    { "allow-unmasked", OPTION_ALLOW_UNMASKED, NULL, "agree that other sites see sums of this site alone" },         \
+    { "record", OPTION_RECORD, "FILE", "list of what has left this site [sent.jsonl beside the model]" }
+/* clang-format on */
+
+/** Zero it first. */
+typedef struct {
+    const char *limits, *allow_rare, *record;
+    int allow_unmasked, dry_run;
+    char default_record[4200];
+} site_arguments;
+
+/** Returns 1 if the option is one of these, and then takes its argument. */
+int site_take(site_arguments *self, int opt, const char *argument);
+
+/** Copy the arguments to a config that has its swarm. The config borrows them. output: the folder of the model, or NULL. */
+void site_prepare(site_arguments *self, const char *output, p2p_node_config *config);
+
+#endif
