@@ -60,7 +60,9 @@ typedef struct p2p_health {
     uint64_t bad;      /* invalid messages from all senders */
     uint64_t resyncs;
     double accuracy, validation_value, validation_accuracy; /* as in the report of `value` */
-    p2p_share use; /* of its own vectors, as in p2p_report; NaN: there is none */
+    p2p_share use;        /* of its own vectors, as in p2p_report; NaN: there is none */
+    double busy;          /* as in p2p_report */
+    uint64_t local_steps; /* as in p2p_report */
 } p2p_health;
 
 /**

@@ -184,6 +184,9 @@ typedef struct {
      */
     const p2p_site_share *shares;
     size_t share_count;
+    /** Share of `seconds` in local steps, or in the gradients of an own loop, from 0 to 1. NaN: the node has neither. */
+    double busy;
+    uint64_t local_steps; /* since this node has started; 0 without the swarm key `every` */
 } p2p_report;
 
 /**

@@ -12,7 +12,7 @@ typedef struct {
         shard, rows;
     int64_t part, threads, batch, shuffle, search, dtype, state, seed, rounds, security, zstd, report_every,
         digest_every, min_nodes, tolerate;
-    double tolerance, round_timeout, round_timeout_most, connect_timeout, return_timeout;
+    double every, tolerance, round_timeout, round_timeout_most, connect_timeout, return_timeout;
 } p2pi_description;
 
 /** The values of the key security. */
