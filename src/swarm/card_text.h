@@ -1,0 +1,24 @@
+/* Cards as one line of text, "KEY SIGNING-KEY ENDPOINT NAME", and as nodes of a description. */
+#ifndef P2PI_CARD_TEXT_H
+#define P2PI_CARD_TEXT_H
+
+#include <p2popt/card.h>
+#include <p2popt/node.h>
+
+/** Bytes of the longest line, with its NUL. */
+enum { P2PI_CARD_TEXT = sizeof(p2p_card) };
+
+/** Make the card of this node. name may be NULL. P2P_EINVAL, P2P_ENOMEM. */
+p2p_status p2pi_card_make(p2p_card *out, const char *name, const char *endpoint, const p2p_identity *identity);
+
+/** The line has no newline. */
+void p2pi_card_format(const p2p_card *card, char text[P2PI_CARD_TEXT]);
+/** Read and check a line from outside. It needs no NUL. P2P_EPROTO, P2P_ENOMEM. */
+p2p_status p2pi_card_parse(p2p_card *out, const char *text, size_t len);
+
+/** Append a node. Errors: as p2p_swarm_add and p2p_swarm_set_node_name. */
+p2p_status p2pi_swarm_add_card(p2p_swarm *swarm, const p2p_card *card);
+/** Get the card of a node. Facts that the description lacks are "". */
+void p2pi_swarm_card(const p2p_swarm *swarm, size_t rank, p2p_card *out);
+
+#endif
