@@ -13,6 +13,7 @@
 #define P2POPT_METHOD_H
 
 #include <p2popt/compressor.h>
+#include <p2popt/fit.h>
 #include <p2popt/option.h>
 #include <p2popt/problem.h>
 #include <p2popt/status.h>
@@ -143,8 +144,18 @@ enum {
      * first four automatic options of type P2P_OPT_STEP. The method must converge to the optimum, and must apply
      * p2p_auto_factor to these options, as p2p_auto_step does. Built-in exact methods need no such flag.
      */
-    P2P_METHOD_SEARCH = 1024
+    P2P_METHOD_SEARCH = 1024,
+    P2P_METHOD_SUMS = 2048 /* needs only uncompressed all-reduces, and neither L nor mu, so it can be masked */
 };
+
+/** The result of a method that tests its iterate itself. It must be equal at all nodes. */
+typedef struct {
+    double bound;  /* upper bound on f(x) - f*; NaN: there is none */
+    double value;  /* f(x), if there is a bound */
+    size_t nodes;  /* whose data both numbers include */
+    int converged; /* further rounds will not change x. Only then can the bound end the run */
+    p2p_fit fit;   /* if x is the solution of a regression; else fit.rows is 0 */
+} p2p_conclusion;
 
 /** Description of a method. Its other properties follow from the collectives that start opens. */
 typedef struct {
@@ -180,6 +191,11 @@ typedef struct {
     const char *compressor;
     /** Free the objects that start has created itself. It is also called if start has failed. NULL: there are none. */
     void (*end)(void *self);
+    /**
+     * Between two rounds: describe the iterate. `out` comes without a bound. The nodes then run no optimality checks.
+     * The method must not be separable, and must keep its bound out of its state. NULL: the nodes test the tolerance.
+     */
+    void (*conclude)(const void *self, p2p_conclusion *out);
 } p2p_method;
 
 /* ---- for start */

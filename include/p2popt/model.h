@@ -6,6 +6,7 @@
 #define P2POPT_MODEL_H
 
 #include <p2popt/array.h>
+#include <p2popt/fit.h>
 #include <p2popt/node.h>
 #include <p2popt/problem.h>
 
@@ -48,6 +49,7 @@ typedef struct {
     const uint32_t *observer; /* rank of the node that has reported `shares`; NULL: they are from a monitor */
     const char *aggregator;   /* spec; NULL: unknown */
     const char *attack;       /* of a test, as for p2p_byzantine_nodes; NULL: none */
+    const p2p_fit *fit;       /* at x, for the table of coefficients (statistics.h); NULL: the table has no errors */
 } p2p_training;
 
 /**

@@ -32,6 +32,7 @@ typedef struct {
     int centre;      /* this node is the centre of a star, and the other nodes depend on it */
     int common;      /* all nodes have the same model */
     int uniform;     /* all neighbours get every vector */
+    int concludes;   /* the method tests its iterate itself (p2pi_engine_conclusion) */
     int divided;     /* the vectors have several parts (part.h) */
     size_t messages; /* maximum number of messages in a hop */
     size_t longest;  /* maximum bytes of a message */
@@ -161,6 +162,8 @@ p2pi_counts p2pi_engine_counts(const p2pi_engine *self);
 size_t p2pi_engine_shares(const p2pi_engine *self, const p2p_site_share **shares);
 
 p2p_view p2pi_engine_iterate(const p2pi_engine *self);
+/** Between two rounds. Without traits.concludes, the result has no bound. */
+p2p_conclusion p2pi_engine_conclusion(const p2pi_engine *self);
 /** Returns the personalised model, or a view without data. */
 p2p_view p2pi_engine_personal(const p2pi_engine *self);
 /** Before p2pi_engine_close: root mean square distance to the neighbours' references or plain vectors, or NaN. */

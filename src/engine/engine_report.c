@@ -23,6 +23,17 @@ p2pi_engine_iterate(const p2pi_engine *self)
     return p2p_view_of(self->x);
 }
 
+p2p_conclusion
+p2pi_engine_conclusion(const p2pi_engine *self)
+{
+    const p2pi_part *part = p2pi_first_part(self);
+    p2p_conclusion out = { .bound = NAN, .value = NAN };
+
+    if (self->traits.concludes)
+        part->method->conclude(part->options, &out);
+    return out;
+}
+
 /* With a robust aggregator, there is only one part. */
 size_t
 p2pi_engine_shares(const p2pi_engine *self, const p2p_site_share **shares)

@@ -69,6 +69,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/start_model.c %D%/protocol/start_model.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
 	%D%/protocol/synchronous_mode.c \
+	%D%/protocol/verdict.c %D%/protocol/verdict.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/protocol/ticks.c \
 	%D%/protocol/weights.c %D%/protocol/weights.h \

@@ -336,10 +336,29 @@ is_strict(const p2p_problem *self)
     return model_of(self)->regular == REGULAR_L2 && s->param.lambda > 0 && s->param.width == 0;
 }
 
+static p2pi_regression
+regression_of(const p2p_problem *self)
+{
+    const linear *s = self->state;
+    const model *model = model_of(self);
+    p2pi_regression facts = { P2PI_NO_REGRESSION, s->param.lambda, .rows = (double)self->samples };
+
+    if (model->loss == &p2pi_loss_squares)
+        facts.family = P2PI_LINEAR;
+    if (model->loss == &p2pi_loss_logistic && model->regular == REGULAR_L2) {
+        facts.family = P2PI_LOGISTIC;
+        facts.trials = facts.rows;
+        for (size_t j = 0; j < self->samples; j++)
+            facts.events += s->b[j] > 0;
+    }
+    return facts;
+}
+
 static p2p_status
 linear_open(p2p_problem *self)
 {
     linear *s = self->state;
+    p2pi_regression facts;
     p2p_status st;
 
     s->a = self->data->rows;
@@ -350,9 +369,10 @@ linear_open(p2p_problem *self)
         return st;
     if (s->param.intercept && (st = p2pi_problem_layer(self, "intercept", 1, 1, 0)) != P2P_OK)
         return st;
-    if ((st = take_one_norm(self)) != P2P_OK)
+    if ((st = take_one_norm(self)) != P2P_OK || (st = take_labels(self)) != P2P_OK)
         return st;
-    return take_labels(self);
+    facts = regression_of(self);
+    return p2pi_problem_regression(self, &facts);
 }
 
 /* ---- the table */

@@ -15,6 +15,7 @@ libcore_la_SOURCES += \
 	%D%/problem.c %D%/problem_parts.c %D%/problems.h %D%/problems.def \
 	%D%/prox.c %D%/prox.h %D%/prox_kernels.inc \
 	%D%/random_network.c %D%/random_network.h \
+	%D%/regression.c %D%/regression.h \
 	%D%/ridge.c %D%/ridge.h \
 	%D%/robust_ls.c \
 	%D%/rvfl.c \

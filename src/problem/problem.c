@@ -57,12 +57,12 @@ parse(p2p_problem *self, const char *spec)
 }
 
 /* Returns NULL if the problem lacks this option. */
-static int64_t *
+static void *
 option_named(const p2p_problem *self, const char *key)
 {
     const p2p_option *option = p2pi_option_find(self->vt->entry.options, p2pi_span_of(key));
 
-    return option != NULL ? (int64_t *)((char *)self->state + option->offset) : NULL;
+    return option != NULL ? (char *)self->state + option->offset : NULL;
 }
 
 /* A table gets the model of statistical software. Other data keep that of the papers, whose optima are recorded. */
@@ -71,6 +71,7 @@ complete_options(p2p_problem *self)
 {
     const int is_table = self->data != NULL && self->data->whole->is_user_table;
     int64_t *weights = option_named(self, "weights"), *intercept = option_named(self, "intercept");
+    double *lambda = option_named(self, "lambda");
     char canonical[P2PI_SPEC_MAX];
 
     self->may_weigh_samples = weights != NULL && *weights != P2PI_WEIGHTS_NODES;
@@ -80,9 +81,13 @@ complete_options(p2p_problem *self)
     }
     if (is_table && intercept != NULL && *intercept == P2P_AUTO_INT)
         *intercept = 1;
+    if (is_table && lambda != NULL && p2p_is_auto(*lambda))
+        *lambda = 0;
     p2pi_spec_format(&self->vt->entry, self->state, canonical, sizeof canonical);
     if (intercept != NULL && *intercept == P2P_AUTO_INT)
         *intercept = 0;
+    if (lambda != NULL && p2p_is_auto(*lambda))
+        *lambda = 1e-3;
     self->spec = p2pi_arena_text(self->arena, canonical);
     return self->spec ? P2P_OK : P2P_ENOMEM;
 }

@@ -6,6 +6,7 @@
 #include "data/dataset.h"
 #include "problem/domain.h"
 #include "problem/predictor.h"
+#include "problem/regression.h"
 
 #include <p2popt/problem.h>
 
@@ -62,6 +63,7 @@ struct p2p_problem {
     unsigned flags;
     unsigned other_owners;
     p2pi_domain domain;
+    p2pi_regression regression;
     int muted; /* a rehearsal must not call the program, so its Hessian counts as the identity */
     p2p_dtype type;
     const p2p_data *data;

@@ -327,7 +327,10 @@ softmax_open(p2p_problem *self)
         s->most = SCORES / s->k < 4 ? 4 : SCORES / s->k;
     s->z = p2pi_arena_array(self->arena, 2 * s->k * s->most, sizeof *s->z);
     s->u = s->z + s->k * s->most;
-    return s->z ? P2P_OK : P2P_ENOMEM;
+    if (s->z == NULL)
+        return P2P_ENOMEM;
+    return p2pi_problem_regression(
+        self, &(p2pi_regression){ P2PI_SOFTMAX, s->param.lambda, .rows = (double)self->samples });
 }
 
 static const p2p_option softmax_options[] = {

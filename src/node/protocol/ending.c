@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "node/protocol/recording.h"
+#include "node/protocol/verdict.h"
 #include "problem/bound.h"
 
 #include <math.h>
@@ -152,7 +153,7 @@ p2pi_ending_prepare(p2pi_machine *self)
     const p2pi_node_state *node = &self->node;
     const char *why;
 
-    if (node->values->tolerance <= 0 || self->optimality != NULL)
+    if (node->values->tolerance <= 0 || self->optimality != NULL || p2pi_engine_traits_of(self->engine)->concludes)
         return P2P_OK;
     if ((why = why_no_bound(self)) != NULL)
         p2pi_node_log(node, p2pi_tree_is_root(node) && node->values->tolerance > 0 ? 1 : 2,
@@ -200,18 +201,18 @@ p2pi_ending_vote(p2pi_machine *self)
     const p2pi_connectivity *graph = &self->node.graph;
     const int exchanged = self->run.hops > 0 || self->node.near.degree == 0;
     const int robust = self->node.tolerated > 0, stop_requested = !isnan(self->end.requested_at);
+    const int decides = stop_requested && (!robust || self->node.now - self->end.requested_at > 1);
 
     p2pi_stop_notice_send(self->stop_notice, 0);
     p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && stop_requested,
-                           stop_requested && (!robust || self->node.now - self->end.requested_at > 1),
-                           graph->diameter);
+                           decides || p2pi_verdict_asks_to_stop(self), graph->diameter);
 }
 
 p2p_end
 p2pi_ending_due(const p2pi_machine *self)
 {
     const uint32_t rounds = (uint32_t)self->node.values->rounds;
-    const p2p_end checked = p2pi_optimality_verdict(self->optimality).end;
+    const p2p_end checked = p2pi_verdict_of(self).end;
 
     if (checked != P2P_END_NONE || (self->node.round < rounds && self->node.round < self->termination.stop))
         return checked;

@@ -2,6 +2,7 @@
 
 #include "base/fail.h"
 #include "node/protocol/requests.h"
+#include "node/protocol/verdict.h"
 #include "problem/problems.h"
 
 #include <math.h>
@@ -21,8 +22,7 @@ traffic_of(const p2pi_machine *self)
 p2p_view
 p2pi_recording_point(const p2pi_machine *self)
 {
-    return self->end.reason == P2P_END_TOLERANCE ? p2pi_optimality_verdict(self->optimality).point
-                                                 : p2pi_engine_iterate(self->engine);
+    return self->end.reason == P2P_END_TOLERANCE ? p2pi_verdict_of(self).point : p2pi_engine_iterate(self->engine);
 }
 
 /*
@@ -32,9 +32,10 @@ p2pi_recording_point(const p2pi_machine *self)
 static p2pi_absences *
 absences_of(p2pi_machine *self)
 {
-    const size_t left_out = p2p_swarm_size(self->node.swarm) - p2pi_optimality_verdict(self->optimality).nodes;
+    const size_t left_out = p2p_swarm_size(self->node.swarm) - p2pi_verdict_of(self).nodes;
 
-    if (self->end.reason == P2P_END_TOLERANCE && p2pi_absences_lacking(&self->checked) == left_out)
+    if (self->end.reason == P2P_END_TOLERANCE && self->optimality != NULL &&
+        p2pi_absences_lacking(&self->checked) == left_out)
         return &self->checked;
     return p2pi_link_state_absences(self->link_state);
 }
@@ -58,15 +59,15 @@ p2pi_recording_report(p2pi_machine *self)
         .bytes_in = traffic.bytes_in,
         .neighbours = self->node.near.degree,
         .absent = self->node.near.degree - p2pi_members_live(self->members),
-        .residual = p2pi_optimality_verdict(self->optimality).bound,
+        .residual = p2pi_verdict_of(self).bound,
         .seconds = p2pi_processor_time(self->setup.processor, self->node.now) - self->run.began,
         .end = self->end.reason,
         .parameters = p2pi_engine_parameters(self->engine),
         .bits_nominal = counts.bits_nominal,
         .resumed = self->resumed.round,
         .compute = counts.computing,
-        .objective = p2pi_optimality_verdict(self->optimality).value,
-        .checked = p2pi_optimality_verdict(self->optimality).nodes,
+        .objective = p2pi_verdict_of(self).value,
+        .checked = p2pi_verdict_of(self).nodes,
     };
     const int working = p2pi_processor_work(self->setup.processor, 0, 0);
 
@@ -141,7 +142,7 @@ p2pi_recording_health(p2pi_machine *self)
     g->node.bad = p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).invalid;
     if (self->engine != NULL) {
         g->node.compute = p2pi_engine_counts(self->engine).computing;
-        g->node.residual = p2pi_optimality_verdict(self->optimality).bound;
+        g->node.residual = p2pi_verdict_of(self).bound;
         g->node.bits_sent = p2pi_engine_counts(self->engine).bits - 8 * traffic.saved;
     }
     for (size_t i = 0; i < self->node.near.degree; i++)

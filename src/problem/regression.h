@@ -1,0 +1,52 @@
+/*
+ * Problems that are regression models. src/statistics fits them, and needs these facts in addition to values, gradients,
+ * Hessians and Hessian products.
+ *
+ * With m rows, m f_i(x) = (sum of the losses) + m lambda/2 |features|^2. Layer 0 has a coefficient for each feature and
+ * score. Layer 1, if there is one, has the intercepts.
+ */
+#ifndef P2PI_REGRESSION_H
+#define P2PI_REGRESSION_H
+
+#include <p2popt/problem.h>
+
+typedef enum {
+    P2PI_NO_REGRESSION,
+    P2PI_LINEAR,
+    P2PI_LOGISTIC,
+    P2PI_POISSON,
+    P2PI_COX,
+    P2PI_SOFTMAX
+} p2pi_regression_family;
+
+/** The numbers are sums over the rows of one site. */
+typedef struct {
+    p2pi_regression_family family;
+    double lambda;
+    double rows;                        /* with a weight above 0 */
+    double events, trials;              /* weighted. Only the logistic model has trials */
+    double saturated;                   /* deviance = 2 (sum of the losses - saturated) */
+    double constant;                    /* log-likelihood = constant - sum of the losses, for the dispersion 1 */
+    struct p2pi_references *references; /* set by p2pi_problem_regression; NULL: there are none */
+} p2pi_regression;
+
+/* p2p_problem_new replaces auto before `open`. */
+#define P2PI_PENALTY_OPTION(type, field)                                                                             \
+    {                                                                                                                \
+        "lambda|lam", P2P_OPT_REAL, "auto", "0", NULL, "weight of the regulariser; auto: 0 for a table, else 1e-3",  \
+            offsetof(type, field)                                                                                    \
+    }
+
+/**
+ * Declare a problem as a regression, at the end of its `open`. Without a penalty, the coefficient of one level of each
+ * text column then has no effect on the losses, and the minimiser has 0 there. P2P_ENOMEM.
+ */
+p2p_status p2pi_problem_regression(p2p_problem *self, const p2pi_regression *facts);
+
+/** Returns 1 if this entry of x belongs to a reference level. */
+int p2pi_problem_is_reference(const p2p_problem *self, size_t entry);
+
+/** Returns 1 for a regression with one score and without any penalty. */
+int p2pi_problem_is_plain(const p2p_problem *self);
+
+#endif
