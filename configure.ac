@@ -38,6 +38,7 @@ PKG_CHECK_MODULES([CHECK], [check >= 0.15], [],
 AC_CHECK_HEADER([Random123/philox.h], [],
   [AC_MSG_ERROR([Random123/philox.h not found: install librandom123-dev])])
 AC_SEARCH_LIBS([sqrt], [m], [], [AC_MSG_ERROR([no math library])])
+AC_SEARCH_LIBS([dlopen], [dl], [], [AC_MSG_ERROR([no dlopen])])
 AS_CASE([$CC], [*clang*], [AC_CHECK_PROGS([CXX], [clang++])], [AC_CHECK_PROGS([CXX], [g++ c++])])
 AM_CONDITIONAL([HAVE_CXX], [test -n "$CXX"])
 AC_CHECK_PROGS([MANDOC], [mandoc], [:])

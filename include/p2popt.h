@@ -11,6 +11,7 @@
 #include <p2popt/fit.h>
 #include <p2popt/health.h>
 #include <p2popt/kernels.h>
+#include <p2popt/launch.h>
 #include <p2popt/method.h>
 #include <p2popt/model.h>
 #include <p2popt/monitor.h>

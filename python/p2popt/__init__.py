@@ -4,6 +4,7 @@ The package calls libp2popt. `p2popt.torch` trains PyTorch models, and `p2popt.s
 imported separately. The manual pages p2popt-python(7) and p2popt-numpy(7) have examples.
 """
 
+from ._launch import launcher
 from ._library import __version__
 from .aggregator import Aggregator, aggregate
 from .compressor import Compressor, compress
@@ -38,6 +39,7 @@ __all__ = [
     "__version__",
     "aggregate",
     "compress",
+    "launcher",
     "load_model",
     "plot",
     "read_run",

@@ -164,8 +164,8 @@ class Node:
         listen = ffi.new("char[]", swarm.listen.encode()) if swarm.listen else ffi.NULL
         config = sized("p2p_node_config", swarm=swarm.handle, rank=swarm.rank, listen=listen, **members)
         config.on_log, config.background = log_callback, 1
-        with swarm.identity() as identity:
-            config.identity = identity
+        with swarm.identity() as identity, swarm.listener() as listener:
+            config.identity, config.listen_fd = identity, listener
             swarm.host.open(self, self._handle, config)
 
     @property

@@ -2,8 +2,9 @@
 
 import contextlib
 import os
-from typing import Any, Iterator, Sequence
+from typing import Any, ContextManager, Iterator, Sequence
 
+from . import _launch
 from ._library import ffi, lib, text
 from .errors import InvalidArgument, Refused, check, new
 from .topology import Topology
@@ -39,12 +40,13 @@ class Swarm:
 
     Args:
         nodes: one endpoint for each node, such as "tcp://127.0.0.1:5600". A number gives nodes without endpoints,
-            for runs in one process. Such nodes have no keys, so use `Swarm.read` between computers.
+            for runs in one process. Such nodes have no keys, so use `Swarm.launched` or `Swarm.read` between computers.
         rank: the node of this process, from 0. Default: the node that has `key`, else the variable RANK.
         key: the secret key file of this node, from `p2popt init`. Default: the variable P2POPT_KEY.
         listen: the endpoint to bind, if it is not the endpoint in the description.
         file: a description that is read first.
         host: set by `simulate`.
+        seat: set by `Swarm.launched`.
         settings: keys of the description, with "_" for "-", such as `method="sgd", round_timeout="30s"`.
 
     Raises:
@@ -61,14 +63,15 @@ class Swarm:
         listen: str | None = None,
         file: Path | None = None,
         host: Host = Host(),
+        seat: _launch.Seat | None = None,
         **settings: Setting,
     ) -> None:
         if isinstance(nodes, str):
             raise InvalidArgument(f"nodes={nodes!r}: expected a list of endpoints. Swarm.read reads a file")
         self._arguments: dict[str, Any] = dict(nodes=nodes, rank=rank, key=key, listen=listen, file=file, **settings)
-        self._arguments["host"] = host
-        self.key = key or os.environ.get("P2POPT_KEY")
-        self.listen, self.host = listen, host
+        self._arguments.update(host=host, seat=seat)
+        self.key = None if seat else key or os.environ.get("P2POPT_KEY")
+        self.listen, self.host, self._seat = listen, host, seat
         if file is None:
             self.handle = new("p2p_swarm", lib.p2p_swarm_new)
         else:
@@ -77,11 +80,52 @@ class Swarm:
             check(lib.p2p_swarm_set(self.handle, _key(name), _value(value)))
         for endpoint in [ffi.NULL] * nodes if isinstance(nodes, int) else map(str.encode, nodes):
             check(lib.p2p_swarm_add(self.handle, endpoint, ffi.NULL))
+        if seat:
+            check(lib.p2p_swarm_copy_nodes(self.handle, seat.nodes))
 
     @classmethod
     def read(cls, file: Path, key: Path | None = None, **arguments: Any) -> "Swarm":
         """Read a description of `p2popt init`. Arguments and errors are those of `Swarm`."""
         return cls(file=file, key=key, **arguments)
+
+    @classmethod
+    def launched(cls, *, interface: str | None = None, file: Path | None = None, **settings: Setting) -> "Swarm":
+        """Make an encrypted swarm of all ranks of torchrun, srun, mpirun or P2POPT_MEET; see p2popt-launch(7).
+
+        Each rank must call this method within connect_timeout. It needs no process group, and writes no file.
+
+        Args:
+            interface: the network interface to listen on, such as "ib0".
+            file, settings: as for `Swarm`. The file has no nodes.
+
+        Raises:
+            InvalidArgument: there is no launcher, or its variables are incomplete.
+            Refused: the ranks have different values of P2POPT_SECRET.
+            Timeout: a rank has not started.
+        """
+        empty = cls(file=file, **settings)
+        rank, seat = _launch.launched(empty.handle, interface)
+        return empty.replace(rank=rank, seat=seat)
+
+    @classmethod
+    def gathered(
+        cls,
+        gather: _launch.Gather,
+        rank: int,
+        nodes: int,
+        *,
+        interface: str | None = None,
+        file: Path | None = None,
+        **settings: Setting,
+    ) -> "Swarm":
+        """As `launched`, with an all-gather of the program, such as `allgather` of mpi4py.
+
+        Args:
+            gather: gets the card of this rank, and returns the cards of all ranks in their order. Cards are public.
+        """
+        empty = cls(file=file, **settings)
+        rank, seat = _launch.gathered(empty.handle, gather, rank, nodes, interface=interface)
+        return empty.replace(rank=rank, seat=seat)
 
     def replace(self, **arguments: Any) -> "Swarm":
         """Return a copy in which some arguments of `Swarm` have other values."""
@@ -126,9 +170,15 @@ class Swarm:
         try:
             if self.key:
                 check(lib.p2p_identity_read(pair, os.fsencode(self.key)))
-            yield pair if self.key else ffi.NULL
+            elif self._seat and self["security"] == "curve":
+                pair[0] = self._seat.identity[0]
+            yield pair if text(pair.public_key) else ffi.NULL
         finally:
             lib.p2p_identity_clear(pair)
+
+    def listener(self) -> ContextManager[int]:
+        """Provide the listen_fd of a new node. 0: the node binds its endpoint itself."""
+        return self._seat.descriptor() if self._seat else contextlib.nullcontext(0)
 
     def _rank_of_key(self) -> int:
         keys = [text(lib.p2p_swarm_public_key(self.handle, rank)) for rank in range(len(self))]

@@ -35,6 +35,7 @@ noinst_LTLIBRARIES += libos.la
 libos_la_SOURCES = \
 	%D%/os/os_descriptor.c %D%/os/os_descriptor.h \
 	%D%/os/os_memory.c %D%/os/os_memory.h \
+	%D%/os/os_network.c %D%/os/os_network.h \
 	%D%/os/os_process.c %D%/os/os_process.h
 libcore_la_LIBADD += libos.la
 os_cppflags = -I$(top_srcdir)/%D%/os

@@ -36,6 +36,7 @@ struct p2p_swarm {
     char *path;                             /* of the file; NULL: none */
     p2pi_member *members;
     size_t count, capacity;
+    int is_launched;     /* a launcher has started the nodes, so they connect without a proxy */
     p2pi_layout *layout; /* once built, the description is fixed */
 };
 

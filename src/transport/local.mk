@@ -1,6 +1,7 @@
 libcore_la_SOURCES += \
 	%D%/endpoint.c %D%/endpoint.h \
 	%D%/host_name.c %D%/host_name.h \
+	%D%/listener.c %D%/listener.h \
 	%D%/transport.c %D%/transport.h \
 	%D%/sim/sim_network.c %D%/sim/sim_network.h \
 	%D%/sim/sim_processor.c %D%/sim/sim_processor.h \

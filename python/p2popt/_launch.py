@@ -1,0 +1,154 @@
+"""A start without files: the key and the port of this process, and the all-gather through the store of torchrun."""
+
+import contextlib
+import dataclasses
+import datetime
+import logging
+import os
+import socket
+import time
+from typing import Any, Callable, Iterator, Sequence
+
+from ._library import ffi, lib, sized, text
+from .errors import InvalidArgument, Timeout, check
+
+Gather = Callable[[bytes], Sequence[bytes]]
+
+_stores: list[Any] = []  # The store may run in this process, and must outlive the reads of the other ranks.
+
+
+@dataclasses.dataclass(frozen=True)
+class Seat:
+    """The result of a start. All copies of a `Swarm` share it."""
+
+    nodes: Any  #: a p2p_swarm with the nodes
+    identity: Any  #: the p2p_identity of this process
+    listener: socket.socket | None  #: it keeps the port between two nodes
+
+    def __del__(self) -> None:
+        lib.p2p_identity_clear(self.identity)
+        if self.listener:
+            self.listener.close()
+
+    @contextlib.contextmanager
+    def descriptor(self) -> Iterator[int]:
+        """Provide a listen_fd for a new node. If the node fails before it has taken the descriptor, close it."""
+        if not self.listener:
+            yield 0
+            return
+        copy = os.dup(self.listener.fileno())
+        try:
+            yield copy
+        except Exception:
+            with contextlib.suppress(OSError):
+                if os.path.sameopenfile(copy, self.listener.fileno()):
+                    os.close(copy)
+            raise
+
+
+@ffi.callback("void(void *, int, size_t, const char *)")
+def _log(_user: Any, _level: int, rank: int, line: Any) -> None:
+    logging.getLogger("p2popt").warning("node %d: %s", rank, text(line))
+
+
+def _find() -> Any:
+    found = sized("p2p_launcher")
+    check(lib.p2p_launcher_find(found))
+    return found
+
+
+def launcher() -> str | None:
+    """Return the launcher that `Swarm.launched` would use: "torchrun", "PMIx" or "P2POPT_MEET". None: there is none.
+
+    Raises:
+        InvalidArgument: the variables of a launcher are incomplete.
+    """
+    return text(_find().name) or None
+
+
+def _start(handle: Any, call: Callable[[Any], None], **names: str | None) -> tuple[int, Seat]:
+    strings = {member: ffi.new("char[]", name.encode()) for member, name in names.items() if name is not None}
+    launch = sized("p2p_launch", on_log=_log, **strings)
+    call(launch)
+    identity = ffi.new("p2p_identity *", launch.identity)
+    lib.p2p_identity_clear(ffi.addressof(launch, "identity"))
+    return launch.rank, Seat(handle, identity, socket.socket(fileno=launch.listen_fd))
+
+
+def gathered(handle: Any, gather: Gather, rank: int, nodes: int, **names: str | None) -> tuple[int, Seat]:
+    """Append the nodes to a p2p_swarm. An exception of `gather` passes through."""
+    errors: list[BaseException] = []
+
+    @ffi.callback("p2p_gather_fn", error=lib.P2P_EUSER, onerror=lambda _class, error, _trace: errors.append(error))
+    def callback(_user: Any, own: Any, length: int, out: Any) -> int:
+        cards = [bytes(card) for card in gather(ffi.buffer(own, length)[:])]
+        if len(cards) != nodes or any(len(card) != length for card in cards):
+            raise InvalidArgument(f"gather has returned {len(cards)} cards: expected {nodes}, each of {length} bytes")
+        ffi.memmove(out, b"".join(cards), nodes * length)
+        return lib.P2P_OK
+
+    def call(launch: Any) -> None:
+        status = lib.p2p_swarm_gather(handle, rank, nodes, callback, launch)
+        if errors:
+            raise errors[0]
+        check(status)
+
+    if not 0 <= rank < nodes:
+        raise InvalidArgument(f"rank {rank}: expected 0 to {nodes - 1}")
+    return _start(handle, call, **names)
+
+
+def launched(handle: Any, interface: str | None) -> tuple[int, Seat]:
+    """Append one node for each rank of the launcher to a p2p_swarm."""
+    found = _find()
+    if text(found.name) != "torchrun":
+        return _start(handle, lambda launch: check(lib.p2p_swarm_launched(handle, launch)), interface=interface)
+    seconds = float(text(lib.p2p_swarm_get(handle, b"connect-timeout")))
+    gather = StoreGather(_open_store(seconds), found.rank, found.nodes, seconds)
+    return gathered(
+        handle, gather, found.rank, found.nodes, interface=interface, coordinator=os.environ["MASTER_ADDR"]
+    )
+
+
+def _open_store(seconds: float) -> Any:
+    import torch.distributed as distributed
+
+    if not _stores:
+        store, _rank, _nodes = next(distributed.rendezvous("env://", timeout=datetime.timedelta(seconds=seconds)))
+        _stores.append(distributed.PrefixStore("p2popt", store))
+    return _stores[0]
+
+
+@dataclasses.dataclass
+class StoreGather:
+    """An all-gather through a store of torch, which may still have the keys of processes before a restart.
+
+    Rank 0 opens each all-gather with a new number, and closes it when all cards are there. Each other rank joins the
+    newest number, unless an earlier process of its rank has done so.
+    """
+
+    store: Any
+    rank: int
+    nodes: int
+    seconds: float
+
+    def __call__(self, card: bytes) -> list[bytes]:
+        deadline = time.monotonic() + self.seconds
+        joined = None
+        newest = self.store.add("opened", int(self.rank == 0))
+        while joined is None or not self._is_closed(joined):
+            if newest not in (0, joined) and self.store.add(f"{newest}/claims/{self.rank}", 1) == 1:
+                joined = newest
+                self.store.set(f"{joined}/card/{self.rank}", card)
+                self.store.add(f"{joined}/cards", 1)
+            elif time.monotonic() > deadline:
+                late = f"not all of the {self.nodes} ranks have started within {self.seconds:g} s"
+                raise Timeout(f"{late}: raise connect_timeout")
+            else:
+                time.sleep(0.02)
+            newest = self.store.add("opened", 0)
+        return [self.store.get(f"{joined}/card/{rank}") for rank in range(self.nodes)]
+
+    def _is_closed(self, number: int) -> bool:
+        closes = self.rank == 0 and self.store.add(f"{number}/cards", 0) == self.nodes
+        return self.store.add(f"{number}/closed", int(closes)) > 0

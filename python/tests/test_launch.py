@@ -1,0 +1,103 @@
+"""Swarm.launched and Swarm.gathered. tests/launch/ runs the real launchers."""
+
+import concurrent.futures
+import os
+import threading
+
+import numpy as np
+import pytest
+
+import p2popt
+from p2popt._launch import StoreGather
+from processes import PATIENCE, wait_until
+
+
+def in_threads(function, count):
+    with concurrent.futures.ThreadPoolExecutor(count) as pool:
+        return list(pool.map(function, range(count)))
+
+
+def gathered(nodes, **settings):
+    cards, barrier = [b""] * nodes, threading.Barrier(nodes, timeout=PATIENCE)
+
+    def start(rank):
+        def gather(card):
+            cards[rank] = card
+            barrier.wait()
+            return cards
+
+        return p2popt.Swarm.gathered(gather, rank, nodes, interface="lo", **settings)
+
+    return in_threads(start, nodes)
+
+
+def mean_of_ranks(swarm):
+    x, g = np.zeros(2), np.zeros(2)
+    with p2popt.Node(swarm.replace(method="sgd:step=0.5", topology="complete", rounds=60), x, g) as node:
+        while node.next():
+            g[:] = x - swarm.rank
+    return x[0]
+
+
+def test_a_gathered_swarm_runs_twice_with_other_settings():
+    swarms = gathered(3)
+    assert [(swarm.rank, len(swarm), swarm["security"]) for swarm in swarms] == [(i, 3, "curve") for i in range(3)]
+    for seed in (1, 2):
+        assert in_threads(lambda rank: mean_of_ranks(swarms[rank].replace(seed=seed)), 3) == pytest.approx([1] * 3)
+
+
+def test_a_failed_node_keeps_no_descriptor():
+    (swarm,) = gathered(1)
+    before = len(os.listdir("/proc/self/fd"))
+    with pytest.raises(p2popt.InvalidArgument):
+        p2popt.Node(swarm, np.zeros(2), np.zeros(3))
+    assert len(os.listdir("/proc/self/fd")) <= before
+
+
+def test_errors_of_the_all_gather_reach_the_caller():
+    with pytest.raises(ZeroDivisionError):
+        p2popt.Swarm.gathered(lambda card: 1 / 0, 0, 2)
+    with pytest.raises(p2popt.InvalidArgument, match="returned 1 cards: expected 2"):
+        p2popt.Swarm.gathered(lambda card: [card], 0, 2)
+    with pytest.raises(p2popt.ProtocolError, match="card of rank 1 of 2"):
+        p2popt.Swarm.gathered(lambda card: [card, card], 0, 2)
+
+
+def test_without_a_launcher_there_is_no_swarm(monkeypatch):
+    assert p2popt.launcher() is None
+    with pytest.raises(p2popt.InvalidArgument, match="no launcher has started this process"):
+        p2popt.Swarm.launched()
+    monkeypatch.setenv("RANK", "1")
+    monkeypatch.setenv("WORLD_SIZE", "2")
+    with pytest.raises(p2popt.InvalidArgument, match="RANK is set, but MASTER_ADDR is not"):
+        p2popt.Swarm.launched()
+
+
+class Store(dict):
+    lock = threading.Lock()
+    set, get = dict.__setitem__, dict.__getitem__
+
+    def add(self, key, number):
+        with self.lock:
+            self[key] = self.setdefault(key, 0) + number
+            return self[key]
+
+
+@pytest.mark.parametrize("earlier", [0, 1, 2])
+def test_the_store_may_have_the_cards_of_ranks_before_a_restart(earlier):
+    store = Store()
+
+    def old(rank):
+        try:
+            StoreGather(store, rank, 2, PATIENCE if earlier == 2 else 0)(b"old")
+        except p2popt.Timeout:
+            assert earlier == 1
+
+    def new(rank):
+        if rank == 0 and earlier:  # rank 1 sees the old keys first
+            wait_until(lambda: store.add("1/claims/1", 0) >= earlier)
+        return StoreGather(store, rank, 2, PATIENCE)(b"new %d" % rank)
+
+    if earlier:
+        in_threads(old, earlier)
+    assert in_threads(new, 2) == [[b"new 0", b"new 1"]] * 2

@@ -1,0 +1,160 @@
+#include "transport/listener.h"
+
+#include "base/os/os_descriptor.h"
+#include "base/os/os_network.h"
+#include "base/text.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+/* An address for documentation (RFC 5737). Only the default route leads there. */
+static const char anywhere[] = "203.0.113.1";
+
+/* The family is 0 until there is an address. */
+typedef union {
+    struct sockaddr_in6 v6; /* the longest member comes first, so that { 0 } sets all bytes */
+    struct sockaddr_in v4;
+    struct sockaddr any;
+} address;
+
+static socklen_t
+length_of(const struct sockaddr *a)
+{
+    return a->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+}
+
+static int
+is_loopback(const address *a)
+{
+    return a->any.sa_family == AF_INET ? ntohl(a->v4.sin_addr.s_addr) >> 24 == 127
+                                       : IN6_IS_ADDR_LOOPBACK(&a->v6.sin6_addr);
+}
+
+/* Keep the first address, but prefer IPv4. A link-local address of IPv6 has no meaning at another machine. */
+static void
+consider(address *best, const struct sockaddr *given, int allows_loopback)
+{
+    address a = { 0 };
+
+    memcpy(&a, given, length_of(given));
+    if ((is_loopback(&a) && !allows_loopback) ||
+        (a.any.sa_family == AF_INET6 && IN6_IS_ADDR_LINKLOCAL(&a.v6.sin6_addr)))
+        return;
+    if (best->any.sa_family == 0 || (best->any.sa_family == AF_INET6 && a.any.sa_family == AF_INET))
+        *best = a;
+}
+
+/* The connect of a datagram socket only selects the route, and sends nothing. */
+static int
+find_by_route(address *best, const char *host)
+{
+    struct addrinfo *all;
+
+    if (host == NULL || getaddrinfo(host, "9", &(struct addrinfo){ .ai_socktype = SOCK_DGRAM }, &all) != 0)
+        return 0;
+    for (const struct addrinfo *to = all; to != NULL; to = to->ai_next) {
+        const int fd = p2pi_os_socket(to->ai_family, SOCK_DGRAM);
+        address source;
+
+        if (fd < 0)
+            continue;
+        if (connect(fd, to->ai_addr, to->ai_addrlen) == 0 &&
+            getsockname(fd, &source.any, &(socklen_t){ sizeof source }) == 0)
+            consider(best, &source.any, 0);
+        close(fd);
+    }
+    freeaddrinfo(all);
+    return best->any.sa_family != 0;
+}
+
+typedef struct {
+    const char *wanted; /* NULL: any interface but loopback */
+    address *best;
+    char names[200];
+} search;
+
+static void
+visit(void *user, const char *interface, const struct sockaddr *given)
+{
+    search *self = user;
+    char word[64];
+
+    if (self->wanted == NULL || strcmp(self->wanted, interface) == 0)
+        consider(self->best, given, self->wanted != NULL);
+    snprintf(word, sizeof word, " %s,", interface);
+    if (strstr(self->names, word) == NULL)
+        p2pi_text_append(self->names, sizeof self->names, "%s", word);
+}
+
+static p2p_status
+find_address(address *best, const char *interface, const char *toward)
+{
+    search all = { .wanted = interface, .best = best };
+    char host[256] = "";
+
+    gethostname(host, sizeof host - 1);
+    if (interface == NULL &&
+        (find_by_route(best, toward) || find_by_route(best, host) || find_by_route(best, anywhere)))
+        return P2P_OK;
+    if (p2pi_os_addresses(visit, &all) != 0)
+        return p2p_fail(P2P_EIO, "the network interfaces cannot be listed: %s", strerror(errno));
+    if (best->any.sa_family != 0)
+        return P2P_OK;
+    if (interface != NULL)
+        return p2p_fail(P2P_EINVAL, "interface \"%.40s\" has no address at %s: expected%s or none", interface, host,
+                        all.names);
+    best->v4 = (struct sockaddr_in){ .sin_family = AF_INET, .sin_addr = { htonl(INADDR_LOOPBACK) } };
+    return P2P_OK;
+}
+
+static void
+format(const address *a, char text[P2PI_ADDRESS_TEXT])
+{
+    const int is_v4 = a->any.sa_family == AF_INET;
+    char plain[INET6_ADDRSTRLEN];
+
+    inet_ntop(a->any.sa_family, is_v4 ? (const void *)&a->v4.sin_addr : &a->v6.sin6_addr, plain, sizeof plain);
+    snprintf(text, P2PI_ADDRESS_TEXT, is_v4 ? "%s" : "[%s]", plain);
+}
+
+p2p_status
+p2pi_own_address(char text[P2PI_ADDRESS_TEXT], const char *interface, const char *toward)
+{
+    address own = { 0 };
+    const p2p_status st = find_address(&own, interface, toward);
+
+    if (st == P2P_OK)
+        format(&own, text);
+    return st;
+}
+
+p2p_status
+p2pi_listener_open(int *fd, char endpoint[P2PI_LISTENER_ENDPOINT], const char *interface, const char *toward)
+{
+    address own = { 0 };
+    p2p_status st = find_address(&own, interface, toward);
+    in_port_t *port = own.any.sa_family == AF_INET ? &own.v4.sin_port : &own.v6.sin6_port;
+    char text[P2PI_ADDRESS_TEXT];
+
+    *fd = -1;
+    if (st != P2P_OK)
+        return st;
+    *port = 0;
+    format(&own, text);
+    if ((*fd = p2pi_os_socket(own.any.sa_family, SOCK_STREAM)) >= 0 &&
+        bind(*fd, &own.any, length_of(&own.any)) == 0 && listen(*fd, SOMAXCONN) == 0 &&
+        getsockname(*fd, &own.any, &(socklen_t){ sizeof own }) == 0) {
+        snprintf(endpoint, P2PI_LISTENER_ENDPOINT, "tcp://%s:%u", text, (unsigned)ntohs(*port));
+        return P2P_OK;
+    }
+    st = p2p_fail(P2P_EIO, "%s: no port can be opened: %s", text, strerror(errno));
+    if (*fd >= 0)
+        close(*fd);
+    *fd = -1;
+    return st;
+}
