@@ -9,6 +9,8 @@ libcore_la_SOURCES += \
 	%D%/hop.c %D%/hop.h \
 	%D%/layered_hop.c %D%/layered_hop.h \
 	%D%/named_state.c %D%/named_state.h \
+	%D%/fixed_point.c %D%/fixed_point.h \
+	%D%/pair_masks.c %D%/pair_masks.h \
 	%D%/pool.c %D%/pool.h \
 	%D%/resync.c %D%/resync.h \
 	%D%/route.h \
@@ -22,6 +24,7 @@ libcore_la_SOURCES += \
 	%D%/gossip/sum_gossip.c %D%/gossip/sum_gossip.h \
 	%D%/reduce/all_reduce.c %D%/reduce/all_reduce.h \
 	%D%/reduce/cut_ring.c %D%/reduce/cut_ring.h \
+	%D%/reduce/masked_route.c %D%/reduce/masked_route.h \
 	%D%/reduce/relayed_mean.c %D%/reduce/relayed_mean.h \
 	%D%/reduce/root_routes.c %D%/reduce/root_routes.h \
 	%D%/reduce/segments.c %D%/reduce/segments.h \

@@ -15,6 +15,7 @@ libcore_la_SOURCES += \
 	%D%/passes.c %D%/passes.h \
 	%D%/profile.c %D%/profile.h \
 	%D%/profile_bytes.c %D%/profile_bytes.h \
+	%D%/profile_shares.c %D%/profile_shares.h \
 	%D%/profile_sum.c %D%/profile_sum.h \
 	%D%/rare_levels.c %D%/rare_levels.h \
 	%D%/records.h \

@@ -6,6 +6,7 @@
  *
  *     SEND, SEND, ...  LISTEN (p2pi_engine_hear for each message, then p2pi_engine_close)
  *
+ * In a masked run, a hop has only the task SUM.
  * GRADIENT and TIME can come anywhere before LISTEN. A round has any number of hops, also none. All nodes have the same
  * hops, with the same number of messages. A neighbour is an index into the neighbourhood of this node.
  */
@@ -50,6 +51,7 @@ typedef enum {
     P2PI_TASK_SEND,     /* send `message` to all neighbours */
     P2PI_TASK_LISTEN,   /* receive `number` messages from each neighbour; repeated until p2pi_engine_close */
     P2PI_TASK_PAIR,     /* send `message` to one neighbour, and do not wait for the reply */
+    P2PI_TASK_SUM,      /* replace `share` by its masked sum over all nodes, then call p2pi_engine_close */
     P2PI_TASK_TIME,     /* nothing can be done until p2pi_engine_ready */
     P2PI_TASK_NONE      /* the round is complete */
 } p2pi_task_kind;
@@ -66,6 +68,7 @@ typedef struct {
      * an empty one, or another one. The array is valid until the next call of the engine.
      */
     const p2pi_message *each;
+    p2p_vec share; /* SUM: doubles, valid until the hop is closed */
 } p2pi_task;
 
 /** Begin a round. Rounds in between are skipped. */

@@ -308,6 +308,13 @@ p2pi_engine_close(p2pi_engine *self)
 static p2p_status
 await_messages(p2pi_engine *self, p2pi_task *task)
 {
+    const p2pi_share *share = &p2pi_first_part(self)->comm.share;
+
+    if (share->count > 0) {
+        task->kind = P2PI_TASK_SUM;
+        task->share = (p2p_vec){ share->values, share->count, P2P_F64 };
+        return P2P_OK;
+    }
     if (self->at.handed == 0 || self->traits.pairwise)
         return close_hop(self);
     task->kind = P2PI_TASK_LISTEN;

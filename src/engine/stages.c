@@ -8,6 +8,7 @@ static void
 begin_hop(p2pi_comm *comm)
 {
     p2pi_hop_begin(&comm->hop);
+    comm->share.count = 0;
     if (comm->channel != NULL)
         p2pi_channel_begin(comm->channel, comm->group.round);
 }

@@ -15,9 +15,12 @@ libcore_la_SOURCES += \
 	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \
 	%D%/agreement/optimality.c %D%/agreement/optimality.h \
 	%D%/agreement/option_changes.c %D%/agreement/option_changes.h \
+	%D%/agreement/roll_call.c %D%/agreement/roll_call.h \
 	%D%/agreement/roster.c %D%/agreement/roster.h \
 	%D%/agreement/start_values.c %D%/agreement/start_values.h \
 	%D%/agreement/stop_notice.c %D%/agreement/stop_notice.h \
+	%D%/agreement/sum_history.c %D%/agreement/sum_history.h \
+	%D%/agreement/sums.c %D%/agreement/sums.h \
 	%D%/agreement/termination.c %D%/agreement/termination.h \
 	%D%/agreement/tree_reduce.c %D%/agreement/tree_reduce.h \
 	%D%/byzantine/ballot.h \
@@ -58,6 +61,8 @@ libcore_la_SOURCES += \
 	%D%/protocol/engine_setup.c %D%/protocol/engine_setup.h \
 	%D%/protocol/loading.c %D%/protocol/loading.h \
 	%D%/protocol/machine.h \
+	%D%/protocol/masked_mode.c %D%/protocol/masked_mode.h \
+	%D%/protocol/masked_start.c %D%/protocol/masked_start.h \
 	%D%/protocol/message_kinds.c %D%/protocol/message_kinds.h \
 	%D%/protocol/mode.h \
 	%D%/protocol/pairwise_exchange.c %D%/protocol/pairwise_exchange.h \
@@ -68,6 +73,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/rounds.c %D%/protocol/rounds.h \
 	%D%/protocol/start_model.c %D%/protocol/start_model.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
+	%D%/protocol/summaries.c %D%/protocol/summaries.h %D%/protocol/summary.h \
 	%D%/protocol/synchronous_mode.c \
 	%D%/protocol/verdict.c %D%/protocol/verdict.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \

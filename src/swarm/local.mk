@@ -4,6 +4,7 @@ libcore_la_SOURCES += \
 	%D%/description.h \
 	%D%/granularity.c %D%/granularity.h \
 	%D%/layout.c %D%/layout.h \
+	%D%/masking.c \
 	%D%/swarm.c \
 	%D%/swarm_file.c \
 	%D%/thread_count.c %D%/thread_count.h \

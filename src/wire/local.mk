@@ -3,5 +3,6 @@ libcore_la_SOURCES += \
 	%D%/header.c %D%/header.h \
 	%D%/hello.c %D%/hello.h \
 	%D%/identity.c \
+	%D%/sum_message.c %D%/sum_message.h \
 	%D%/short_header.c %D%/short_header.h \
 	%D%/signed_digest.c %D%/signed_digest.h

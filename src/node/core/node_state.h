@@ -86,7 +86,9 @@ typedef struct {
     uint32_t rank, session;
     size_t dim;
     p2p_dtype type;
-    size_t tolerated; /* number of Byzantine neighbours that the aggregator tolerates */
+    size_t tolerated;  /* number of Byzantine neighbours that the aggregator tolerates */
+    int masked;        /* p2popt/masks.h */
+    uint64_t silenced; /* a bit for each kind of message that the node neither sends nor accepts */
     uint64_t fingerprint;
     p2pi_arena *arena;
     p2pi_link *link;

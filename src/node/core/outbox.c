@@ -87,12 +87,24 @@ p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size
                           .stop = self->stop };
 }
 
+/* No component asks for such a message. This check keeps a later mistake from revealing rows. */
+static int
+is_silenced(const p2pi_outbox *self, p2pi_kind kind)
+{
+    if (!(self->node->silenced >> kind & 1))
+        return 0;
+    p2pi_node_log(self->node, 0, "a masked run does not send the message \"%s\"", p2pi_kind_name(kind));
+    return 1;
+}
+
 p2pi_packet *
 p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload)
 {
-    p2pi_packet *packet = self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + header->payload);
+    p2pi_packet *packet;
 
-    if (packet == NULL) {
+    if (is_silenced(self, header->kind))
+        return NULL;
+    if ((packet = self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + header->payload)) == NULL) {
         p2pi_node_log(self->node, 0, "no memory for a message of %zu bytes", header->payload);
         return NULL;
     }
@@ -308,6 +320,8 @@ p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task, p2pi_header *header
 {
     p2p_status st = P2P_OK;
 
+    if (is_silenced(self, P2PI_DATA))
+        return p2p_fail(P2P_ENOTSUP, "node %u: a masked run sends no vectors", self->node->rank);
     *header = p2pi_outbox_header(self, P2PI_DATA, self->node->round, task->message.len);
     header->hop = (uint8_t)task->hop;
     header->doublings = (uint8_t)task->message.doublings;

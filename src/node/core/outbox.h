@@ -17,7 +17,7 @@ void p2pi_outbox_use_full_headers(p2pi_outbox *self);
 void p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop, int stop_requested);
 
 p2pi_header p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size_t len);
-/** Make a packet. payload NULL: the caller writes it. Returns NULL without memory, and logs that. */
+/** Make a packet. payload NULL: the caller writes it. Returns NULL without memory or for a silenced kind, and logs that. */
 p2pi_packet *p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
 /** Send a packet, which may be NULL. The caller can send it again. */
 int p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet);

@@ -136,6 +136,8 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
     if (v->tolerate > 0 && (st = p2pi_hello_add(hello, "tolerate", "%lld, rows %s", (long long)v->tolerate,
                                                 v->rows.s[0] != '\0' ? v->rows.s : "not given")) != P2P_OK)
         return st;
+    if (node->masked && (st = p2pi_hello_add(hello, "masks", "yes")) != P2P_OK)
+        return st;
     if (!v->search && (st = p2pi_hello_add(hello, "search", "no")) != P2P_OK)
         return st;
     if (v->state != 0 && (st = p2pi_hello_add(hello, "state", "%s", p2p_swarm_get(node->swarm, "state"))) != P2P_OK)

@@ -7,12 +7,18 @@
 #include "node/membership/fingerprint.h"
 #include "node/protocol/engine_setup.h"
 #include "node/protocol/loading.h"
+#include "node/protocol/masked_start.h"
+#include "node/protocol/message_kinds.h"
 #include "node/protocol/recording.h"
 #include "problem/problems.h"
 #include "swarm/thread_count.h"
 
 #include <math.h>
+#include <p2popt/masks.h>
 #include <stdlib.h>
+
+/* Words of an entry of a sum until the columns are known. They reach from 1e-88 to 1e88. */
+enum { UNKNOWN_SCALE_WORDS = 10 };
 
 static p2p_status
 take_filter(p2pi_machine *self, const p2p_node_config *config)
@@ -101,10 +107,13 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
                                     .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
                                     .rank = (uint32_t)config->rank,
                                     .session = self->setup.session,
+                                    .masked = p2p_swarm_unmasked(config->swarm) == NULL,
                                     .mean_weight = 1,
                                     .on_log = config->on_log,
                                     .user = config->user };
-    self->mode = &p2pi_synchronous_mode;
+    self->mode = self->node.masked ? &p2pi_masked_mode : &p2pi_synchronous_mode;
+    self->node.silenced = self->node.masked ? p2pi_kinds_without_masks() : 0;
+    self->summaries.words = UNKNOWN_SCALE_WORDS;
     self->given.validation = config->validation;
     self->join_from = P2PI_NOBODY;
     self->run.began = self->end.requested_at = NAN;
@@ -114,7 +123,8 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
         (st = take_filter(self, config)) != P2P_OK || (st = p2pi_loading_begin(self, config)) != P2P_OK ||
         (st = p2pi_fingerprint_take(&settings, &self->node, self->given.problem, self->given.data, 0)) != P2P_OK)
         return st;
-    return make_components(self, config, &settings);
+    st = make_components(self, config, &settings);
+    return st == P2P_OK && self->node.masked ? p2pi_masked_start_assemble(self, config) : st;
 }
 
 p2p_status
@@ -154,6 +164,8 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_optimality_clear(self->optimality);
     p2pi_model_sync_clear(self->model_sync);
     p2pi_means_free(self->means);
+    p2pi_sums_free(self->sums);
+    p2pi_roll_call_free(self->roll_call);
     p2p_problem_destroy(&self->given.own_problem);
     p2p_problem_destroy(&self->given.own_validation);
     p2p_data_destroy(&self->given.held_out);

@@ -8,11 +8,14 @@
  *     ticks.c             retries and timeouts
  *     waits.c             logs long waits
  *     starting.c          from the handshakes to the first round
+ *     masked_start.c      the same for a masked run
  *     start_model.c       the model at which the node starts
  *     engine_setup.c      makes the engine
  *     loading.c           reads the data, and makes the problem
  *     synchronous_mode.c  the operations for common rounds
+ *     masked_mode.c       the operations for rounds of masked sums
  *     rounds.c            does the tasks of the engine
+ *     summaries.c         sums over all sites for statistics
  *     pairwise_mode.c     the operations for pairwise exchanges
  *     returning.c         restores edges, and makes the models equal again
  *     changes.c           drops edges
@@ -32,9 +35,11 @@
 #include "node/agreement/model_transfer.h"
 #include "node/agreement/optimality.h"
 #include "node/agreement/option_changes.h"
+#include "node/agreement/roll_call.h"
 #include "node/agreement/roster.h"
 #include "node/agreement/start_values.h"
 #include "node/agreement/stop_notice.h"
+#include "node/agreement/sums.h"
 #include "node/agreement/termination.h"
 #include "node/agreement/tree_reduce.h"
 #include "node/byzantine/model_sync.h"
@@ -54,6 +59,7 @@
 #include "node/protocol/machine.h"
 #include "node/protocol/mode.h"
 #include "node/protocol/pairwise_exchange.h"
+#include "node/protocol/summary.h"
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
 
@@ -110,6 +116,8 @@ struct p2pi_machine {
     p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
     p2pi_option_changes *option_changes;       /* NULL until an option changes */
     p2pi_means *means;                         /* NULL until the first mean */
+    p2pi_sums *sums;                           /* NULL until the first sum, unless the run is masked */
+    p2pi_roll_call *roll_call;                 /* NULL unless the run is masked */
     p2pi_engine *engine;                       /* NULL until the swarm has agreed on the constants */
     p2pi_pairwise *pairwise;                   /* NULL unless the mode is pairwise */
 
@@ -130,6 +138,7 @@ struct p2pi_machine {
             p2p_status status;
             const char *message;
             double since;
+            int is_private; /* the message may depend on rows */
         } refusal;
         size_t threads;
         uint64_t run_id;           /* identifies the settings in checkpoints */
@@ -157,8 +166,30 @@ struct p2pi_machine {
         double rests_until; /* the next hop is not closed before this time */
         p2p_view point;     /* of the gradient that the driver computes; no data: none */
         uint32_t draw;
+        p2p_vec share;  /* of the engine, while its sum is open */
         int needs_root; /* the node is a worker, and has once lost its root */
     } run;
+    struct {                  /* summaries.c */
+        size_t words;         /* of an entry, unless its summary says otherwise */
+        size_t before, after; /* summaries that are done */
+        size_t longest;       /* bytes of a packet; 0: there are no summaries */
+        int are_skipped;
+    } summaries;
+    struct {         /* masked_start.c */
+        size_t done; /* summaries */
+        p2pi_profile *pool;
+        size_t *rows; /* of each site */
+    } pooling;
+    struct {            /* masked_mode.c */
+        uint32_t round; /* after which the last votes were added */
+        p2p_end end;    /* their decision */
+        int is_over;    /* the run has no further sum */
+    } votes;
+    struct {           /* masked_mode.c: the failure of another site, which ends the run */
+        p2pi_bye *bye; /* NULL: there is none */
+        uint32_t sender;
+        double at;
+    } failed;
     p2pi_absences checked; /* rounds.c: the absences during the last optimality check */
     int edges_changed;     /* changes.c, returning.c: an edge has changed since the models were made equal */
     uint32_t drifting;     /* returning.c: consecutive rounds in which the models may have differed */

@@ -41,10 +41,24 @@ finality_of(const p2pi_machine *self)
 /* An error of the reader quotes cells, which must not leave the site. */
 static const char unreadable[] = "its table cannot be read with the pooled columns; its own error has the details";
 
+/* A masked run sends only the errors that are known to have no numbers from rows. */
+static const char *
+reason_to_send(const p2pi_machine *self)
+{
+    const p2p_status status = self->end.status;
+    const int is_refusal = status == self->given.refusal.status && !self->given.refusal.is_private;
+
+    if (self->given.is_unreadable)
+        return unreadable;
+    if (self->node.masked && status != P2P_OK && status != P2P_ETIMEDOUT && !is_refusal)
+        return "it has failed; its own error has the details";
+    return p2pi_machine_look(self).message;
+}
+
 static void
 send_bye(p2pi_machine *self)
 {
-    const char *message = self->given.is_unreadable ? unreadable : p2pi_machine_look(self).message;
+    const char *message = reason_to_send(self);
     p2pi_bye bye = { .end = (int)self->end.reason,
                      .status = self->end.status,
                      .final = finality_of(self) == P2PI_FINAL };
@@ -67,8 +81,8 @@ send_bye(p2pi_machine *self)
 }
 
 /* The error always names a node, so that it does not look like a failure of this one. */
-static p2p_status
-failure_of(const p2pi_bye *bye, uint32_t sender)
+p2p_status
+p2pi_ending_failure_of(const p2pi_bye *bye, uint32_t sender)
 {
     if (strncmp(bye->reason, "node ", 5) == 0)
         return p2p_fail((p2p_status)bye->status, "%s", bye->reason);
@@ -84,6 +98,7 @@ close_down(p2pi_machine *self)
     p2pi_model_sync_clear(self->model_sync);
     p2pi_model_transfer_clear(self->model_transfer);
     p2pi_optimality_clear(self->optimality);
+    p2pi_sums_clear(self->sums);
     if (finality_of(self) != P2PI_NOT_FINAL)
         p2pi_readmission_finish(self->readmission);
     self->node.phase = P2PI_ENDED;
@@ -138,6 +153,8 @@ why_no_bound(const p2pi_machine *self)
 {
     if (self->mode->asynchronous)
         return "the method has no common rounds";
+    if (self->node.masked)
+        return "the run is masked, and the method does not test its own iterate";
     if (strcmp(self->node.values->aggregator.s, "mean") != 0)
         return "the aggregator expects Byzantine nodes, which could falsify the mean gradient";
     if (self->given.filter.size > 0 && self->given.role == NULL)
@@ -233,7 +250,7 @@ p2pi_ending_requested(const p2pi_machine *self)
 static int
 is_held_up(const p2pi_machine *self, double seconds)
 {
-    const int waits = self->run.activity == P2PI_RESTORING ||
+    const int waits = self->run.activity == P2PI_RESTORING || (self->node.masked && p2pi_sums_waits(self->sums)) ||
                       (self->run.activity == P2PI_LISTENING && p2pi_inbox_waits(self->inbox, P2PI_NOBODY));
 
     return waits && self->node.now - self->run.waits_since > seconds;
@@ -356,7 +373,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     if (self->node.phase < P2PI_RUNNING && bye.status == P2P_OK)
         p2pi_ending_finish(self, P2P_END_STOPPED);
     else if (self->node.phase < P2PI_RUNNING || (bye.status == P2P_EDIVERGED && confirmed))
-        p2pi_ending_ok(self, failure_of(&bye, message->header.sender));
+        p2pi_ending_ok(self, p2pi_ending_failure_of(&bye, message->header.sender));
     else if (bye.status == P2P_OK && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
         self->mode->follow_end(self, message->header.round);
     /* The neighbour takes part as long as its queued vectors last. */

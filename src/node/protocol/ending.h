@@ -18,6 +18,8 @@ p2p_end p2pi_ending_due(const p2pi_machine *self);
 p2p_end p2pi_ending_requested(const p2pi_machine *self);
 /** End a node that was asked to end, if it cannot complete its rounds. Call this at each tick. */
 void p2pi_ending_review(p2pi_machine *self);
+/** Returns the status of a bye that reports a failure, with its reason as the error. */
+p2p_status p2pi_ending_failure_of(const p2pi_bye *bye, uint32_t sender);
 /** Process a BYE. */
 p2pi_change p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message);
 /** Make the component for optimality checks, or log why the tolerance cannot be checked. P2P_ENOMEM. */

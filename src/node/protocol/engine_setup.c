@@ -4,6 +4,7 @@
 #include "base/spec.h"
 #include "node/protocol/loading.h"
 #include "node/protocol/start_model.h"
+#include "node/protocol/summaries.h"
 #include "search/search.h"
 #include "swarm/catalogue.h"
 #include "swarm/granularity.h"
@@ -19,8 +20,10 @@ p2pi_machine_longest(const p2pi_machine *self)
 
     if (self->engine == NULL)
         return SIZE_MAX;
+    if (self->node.masked)
+        return P2PI_OPEN_LONGEST;
     t = p2pi_engine_traits_of(self->engine);
-    return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared),
+    return P2PI_STATE_AT + MAX(MAX(MAX(t->longest, t->shared), self->summaries.longest),
                                MAX(model, self->column_statistics != NULL ? P2PI_COLUMN_STATISTICS_BYTES : 0));
 }
 
@@ -71,7 +74,9 @@ fit_components(p2pi_machine *self)
     if ((traits->pairwise && (self->pairwise = p2pi_pairwise_new(&self->node, self->outbox)) == NULL) ||
         (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL))
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
-    self->mode = traits->pairwise ? &p2pi_pairwise_mode : &p2pi_synchronous_mode;
+    if (traits->pairwise)
+        self->mode = &p2pi_pairwise_mode;
+    p2pi_summaries_measure(self);
     return p2pi_outbox_reserve(self->outbox, traits->messages);
 }
 
@@ -82,7 +87,7 @@ p2pi_engine_setup_discard(p2pi_machine *self)
     p2pi_model_sync_clear(self->model_sync);
     self->model_sync = NULL;
     self->pairwise = NULL;
-    self->mode = &p2pi_synchronous_mode;
+    self->mode = self->node.masked ? &p2pi_masked_mode : &p2pi_synchronous_mode;
 }
 
 /* constants: numbers of phase 0 of the agreement. *out points to `compressor`. */
@@ -110,6 +115,7 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
         .start = p2pi_start_model_get(self),
         .gradient = self->setup.gradient,
         .timed = self->gauges != NULL,
+        .masked_bits = self->node.masked ? 64 * self->summaries.words : 0,
         .pool = self->setup.pool,
         .filter = self->given.filter.size > 0 ? &self->given.filter : NULL,
         .storage = (p2pi_storage)v->state,

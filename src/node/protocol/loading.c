@@ -228,17 +228,15 @@ log_differences(p2pi_machine *self)
             p2pi_node_log(&self->node, 1, "%s", text);
 }
 
-static p2p_status
-read_pooled(p2pi_machine *self, const p2pi_profile *pooled)
+p2p_status
+p2pi_loading_read(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
+    const p2pi_profile *pooled = p2pi_column_statistics_result(self->column_statistics);
     p2pi_shard_rule rule;
     p2p_data *data;
     p2p_status st;
 
-    if ((st = p2pi_column_statistics_accept(self->column_statistics, &self->given.scan->profile)) != P2P_OK)
-        return st;
-    p2pi_column_statistics_send(self->column_statistics); /* so that all sites read their files at the same time */
     if ((st = p2pi_partition_check(node->values->shard.s, &rule)) != P2P_OK)
         return st;
     st = p2pi_site_read(&self->given.data, &self->given.held_out, self->given.scan, pooled, &rule);
@@ -263,10 +261,23 @@ read_pooled(p2pi_machine *self, const p2pi_profile *pooled)
     if ((self->given.logged = p2pi_arena_take(node->arena, sizeof *self->given.logged)) == NULL)
         return P2P_ENOMEM;
     log_differences(self);
-    if ((st = make_problem(self)) != P2P_OK)
+    if ((st = make_problem(self)) != P2P_OK) {
+        self->given.refusal.is_private = 1;
         return self->given.problem == NULL ? defer(self, st) : st;
+    }
     report_problem(self);
     return P2P_OK;
+}
+
+static p2p_status
+read_pooled(p2pi_machine *self)
+{
+    const p2p_status st = p2pi_column_statistics_accept(self->column_statistics, &self->given.scan->profile);
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_column_statistics_send(self->column_statistics); /* so that all sites read their files at the same time */
+    return p2pi_loading_read(self);
 }
 
 /* If the sites write their labels differently, the advice of the problem, such as softmax, would be wrong. */
@@ -309,11 +320,13 @@ p2pi_loading_advance(p2pi_machine *self)
         return P2P_OK;
     if (self->given.refusal.status != P2P_OK && self->given.logged == NULL)
         return end_if_due(self);
+    if (self->node.masked) /* masked_start.c pools the columns */
+        return self->given.refusal.status != P2P_OK ? end_if_due(self) : P2P_OK;
     if (scan != NULL && p2pi_handshake_complete(self->handshake) &&
         (st = p2pi_column_statistics_add(self->column_statistics, &scan->profile)) != P2P_OK)
         return st;
     if (scan != NULL && p2pi_column_statistics_result(self->column_statistics) != NULL)
-        return read_pooled(self, p2pi_column_statistics_result(self->column_statistics));
+        return read_pooled(self);
     p2pi_column_statistics_send(self->column_statistics);
     if (self->given.logged != NULL)
         log_differences(self);

@@ -19,4 +19,7 @@ p2p_status p2pi_loading_advance(p2pi_machine *self);
 /** Returns 1 if the node is Byzantine by wrong labels. */
 int p2pi_loading_attacks(const p2pi_machine *self);
 
+/** Read the table with the pooled columns, and make the problem. */
+p2p_status p2pi_loading_read(p2pi_machine *self);
+
 #endif

@@ -3,12 +3,14 @@
 #include "base/fail.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
+#include "node/protocol/masked_mode.h"
 #include "node/protocol/pairwise_mode.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
 #include "node/protocol/rounds.h"
 #include "node/protocol/start_model.h"
 #include "node/protocol/starting.h"
+#include "node/protocol/summaries.h"
 #include "node/protocol/weights.h"
 
 /* ---- handshakes */
@@ -210,6 +212,20 @@ take_check(p2pi_machine *self, p2pi_node_message *message)
     return self->optimality != NULL ? p2pi_optimality_take(self->optimality, message) : P2PI_NO_CHANGE;
 }
 
+static p2pi_change
+take_sum(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (self->node.tolerated > 0 || !p2pi_ending_ok(self, p2pi_summaries_prepare(self)))
+        return P2PI_NO_CHANGE;
+    if (p2pi_sums_take(self->sums, message) == P2PI_INVALID)
+        return P2PI_INVALID;
+    if (self->node.phase < P2PI_RUNNING)
+        p2pi_starting_advance(self, 0);
+    else if (self->node.masked)
+        self->mode->restore(self, message->from);
+    return P2PI_NO_CHANGE;
+}
+
 /* Before its rounds, a node may not know its mode yet. */
 static p2pi_change
 reject_exchange(p2pi_machine *self, p2pi_node_message *message)
@@ -355,11 +371,11 @@ enum {
     ALWAYS = OPENED | 1 << P2PI_OPENING
 };
 
-/* Sender, rate limit, phases, and the handlers of the synchronous and the pairwise mode. */
+/* Sender, rate limit, phases, and the handlers of the synchronous, the pairwise and the masked mode. */
 const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
-    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello } },
-    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_welcome } },
-    [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal } },
+    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello, take_hello } },
+    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_welcome, take_welcome } },
+    [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal, take_refusal } },
     [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, { take_roster, take_roster } },
     [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_columns, take_columns } },
     [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers, take_numbers } },
@@ -375,18 +391,35 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_PAIR_REQUEST] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
     [P2PI_PAIR_REPLY] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
     [P2PI_SET] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
+    [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_sum, take_sum, take_sum } },
     [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
 
-    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_heartbeat, p2pi_pairwise_mode_take } },
+    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION,
+                         P2PI_LIMITED,
+                         ALWAYS,
+                         { take_heartbeat, p2pi_pairwise_mode_take, ignore } },
     [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_notice, ignore } },
     [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_notice, ignore } },
     [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_state, ignore } },
     [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_skip, ignore } },
     [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_link_state, take_first_link_state } },
     [P2PI_MISSING] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_missing, take_missing } },
-    [P2PI_STOP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_stop, take_stop } },
-    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS, { p2pi_ending_bye, p2pi_ending_bye } },
+    [P2PI_STOP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_stop, take_stop, take_stop } },
+    [P2PI_BYE] = { P2PI_FROM_SESSION,
+                   P2PI_LIMITED_FINAL,
+                   ALWAYS,
+                   { p2pi_ending_bye, p2pi_ending_bye, p2pi_masked_mode_bye } },
 
-    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_enquiry, take_enquiry } },
-    [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { ignore, ignore } },
+    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_enquiry, take_enquiry, take_enquiry } },
+    [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { ignore, ignore, ignore } },
 };
+
+uint64_t
+p2pi_kinds_without_masks(void)
+{
+    uint64_t kinds = 0;
+
+    for (unsigned kind = 0; kind < P2PI_KIND_END; kind++)
+        kinds |= (uint64_t)(p2pi_message_kinds[kind].take[P2PI_MASKED_HANDLER] == NULL) << kind;
+    return kinds;
+}

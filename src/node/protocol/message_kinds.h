@@ -18,10 +18,19 @@ typedef p2pi_change p2pi_handler(p2pi_machine *self, p2pi_node_message *message)
 typedef struct {
     p2pi_sender_rule sender;
     p2pi_rate_limit limit;
-    unsigned phases;       /* bit k is set if the message has a use in p2pi_phase k. Otherwise it is unneeded */
-    p2pi_handler *take[2]; /* by p2pi_mode.asynchronous */
+    unsigned phases; /* bit k is set if the message has a use in p2pi_phase k. Otherwise it is unneeded */
+    /**
+     * In the synchronous, the pairwise and the masked mode. A masked run neither sends nor accepts a kind without the
+     * third handler. Give it only to a kind whose fields are masked, or do not depend on rows (doc/SECURITY.md).
+     */
+    p2pi_handler *take[3];
 } p2pi_kind_rules;
 
+enum { P2PI_MASKED_HANDLER = 2 };
+
 extern const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END];
+
+/** A bit for each kind that has no handler in a masked run. */
+uint64_t p2pi_kinds_without_masks(void);
 
 #endif

@@ -1,8 +1,9 @@
 /*
- * The operations in which the two modes of a node differ. In the synchronous mode, all nodes have common rounds. In the
+ * The operations in which the modes of a node differ. In the synchronous mode, all nodes have common rounds. In the
  * pairwise mode, each node has its own rounds, and exchanges its iterate with one neighbour at a time.
  *
- * The method decides the mode. A node is synchronous while it has no engine.
+ * The method decides between these two. A node is synchronous while it has no engine. The masked mode has common rounds
+ * of sums over all nodes. The description decides it, and the node has it from its start.
  */
 #ifndef P2PI_MODE_H
 #define P2PI_MODE_H
@@ -45,6 +46,6 @@ typedef struct {
     uint64_t (*vectors_sent)(const p2pi_machine *self);
 } p2pi_mode;
 
-extern const p2pi_mode p2pi_synchronous_mode, p2pi_pairwise_mode;
+extern const p2pi_mode p2pi_synchronous_mode, p2pi_pairwise_mode, p2pi_masked_mode;
 
 #endif

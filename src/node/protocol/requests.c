@@ -14,6 +14,8 @@ set_option(void *user, const char *option, const char *value, int apply)
 static p2p_status
 need_option_changes(p2pi_machine *self)
 {
+    if (self->node.masked)
+        return p2p_fail(P2P_ENOTSUP, "node %u: the options of a masked run cannot change", self->node.rank);
     if (self->option_changes == NULL)
         self->option_changes =
             p2pi_option_changes_new(&self->node, self->outbox, self->mode->asynchronous, set_option, self);
@@ -23,6 +25,8 @@ need_option_changes(p2pi_machine *self)
 static p2p_status
 need_means(p2pi_machine *self)
 {
+    if (self->node.masked)
+        return p2p_fail(P2P_ENOTSUP, "node %u: a masked run does not send the numbers of a mean", self->node.rank);
     if (self->means == NULL)
         self->means = p2pi_means_new(&self->node, self->outbox);
     return self->means != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
@@ -33,29 +37,31 @@ need_means(p2pi_machine *self)
 p2p_status
 p2pi_machine_set(p2pi_machine *self, const char *option, const char *value)
 {
+    p2p_status st;
+
     if (self->node.phase == P2PI_ENDED)
         return p2p_fail(P2P_EINVAL, "option %s: the run has ended", option);
     if (self->node.phase != P2PI_RUNNING)
         return p2p_fail(P2P_ETIMEDOUT, "option %s: the rounds have not begun: call again later", option);
-    return need_option_changes(self) == P2P_OK ? p2pi_option_changes_request(self->option_changes, option, value)
-                                               : P2P_ENOMEM;
+    st = need_option_changes(self);
+    return st == P2P_OK ? p2pi_option_changes_request(self->option_changes, option, value) : st;
 }
 
 p2p_status
 p2pi_machine_mean(p2pi_machine *self, double *values, size_t count)
 {
-    if (need_means(self) != P2P_OK)
-        return P2P_ENOMEM;
-    return p2pi_means_get(self->means, 0, values, count);
+    const p2p_status st = need_means(self);
+
+    return st == P2P_OK ? p2pi_means_get(self->means, 0, values, count) : st;
 }
 
 p2p_status
 p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
 {
-    p2p_status st;
+    p2p_status st = need_means(self);
 
-    if (need_means(self) != P2P_OK)
-        return P2P_ENOMEM;
+    if (st != P2P_OK)
+        return st;
     st = p2pi_means_get(self->means, self->mode->position(self), values, count);
     p2pi_means_send(self->means, mean_pause);
     return st;

@@ -216,6 +216,26 @@ listen_to_all(p2pi_machine *self, const p2pi_task *task)
         p2pi_changes_apply(self, i, p2pi_rounds_deliver(self, i));
 }
 
+static p2p_status
+begin_sum(p2pi_machine *self, p2p_vec share)
+{
+    self->run.activity = P2PI_LISTENING;
+    self->run.waits_since = self->node.now;
+    self->run.share = share;
+    return p2pi_sums_begin(self->sums, "sums of the method", share.data, share.dim, self->summaries.words);
+}
+
+static p2p_status
+finish_sum(p2pi_machine *self)
+{
+    const double *sums;
+    const p2p_status st = p2pi_sums_finish(self->sums, &sums);
+
+    if (st == P2P_OK)
+        memcpy(self->run.share.data, sums, self->run.share.dim * sizeof *sums);
+    return st;
+}
+
 /* With long vectors, this costs a third of a round. It gets at most 1 % of the time, if it takes more than 10 ms. */
 static void
 measure_consensus(p2pi_machine *self)
@@ -236,6 +256,8 @@ close_in_engine(p2pi_machine *self)
     double begun;
     p2p_status st;
 
+    if (self->node.masked && (st = finish_sum(self)) != P2P_OK)
+        return st;
     if (self->run.hops == 0)
         p2pi_model_sync_apply(self->model_sync);
     if (self->gauges != NULL && self->gauges->ticked)
@@ -341,6 +363,8 @@ do_task(p2pi_machine *self, const p2pi_task *task)
 {
     if (task->kind == P2PI_TASK_SEND)
         return send_vector(self, task);
+    if (task->kind == P2PI_TASK_SUM)
+        return begin_sum(self, task->share);
     if (task->kind == P2PI_TASK_LISTEN)
         listen_to_all(self, task);
     else if (task->kind == P2PI_TASK_NONE)
@@ -393,7 +417,7 @@ p2pi_machine_ready(const p2pi_machine *self)
         return 0;
     switch (self->run.activity) {
     case P2PI_LISTENING:
-        return !p2pi_inbox_waits(self->inbox, P2PI_NOBODY) &&
+        return !p2pi_inbox_waits(self->inbox, P2PI_NOBODY) && !p2pi_sums_waits(self->sums) &&
                (self->run.rests_until == 0 || self->node.now >= self->run.rests_until);
     case P2PI_COMPUTING:
         return p2pi_engine_ready(self->engine);

@@ -5,9 +5,11 @@
 #include "node/protocol/ending.h"
 #include "node/protocol/engine_setup.h"
 #include "node/protocol/loading.h"
+#include "node/protocol/masked_start.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/rounds.h"
 #include "node/protocol/start_model.h"
+#include "node/protocol/summaries.h"
 #include "problem/problems.h"
 
 #include <math.h>
@@ -274,13 +276,20 @@ join(p2pi_machine *self)
     return st == P2P_OK ? begin(self, 1) : st;
 }
 
+/* The summaries before the rounds can change the problem. */
+static int
+has_final_problem(p2pi_machine *self)
+{
+    return self->given.problem != NULL && p2pi_summaries_before_rounds(self);
+}
+
 /* Joining and agreeing need the problem. A node that is cut off from the spanning tree gets its error without it. */
 static p2p_status
 leave_opening(p2pi_machine *self)
 {
     if (self->join_from != P2PI_NOBODY)
-        return self->given.problem != NULL ? prepare_join(self, self->join_from) : P2P_OK;
-    if (self->given.problem == NULL && self->node.layout->parent[self->node.rank] != P2PI_CUT_OFF)
+        return has_final_problem(self) ? prepare_join(self, self->join_from) : P2P_OK;
+    if (!has_final_problem(self) && self->node.layout->parent[self->node.rank] != P2PI_CUT_OFF)
         return P2P_OK;
     return p2pi_handshake_complete(self->handshake) ? open_agreement(self) : P2P_OK;
 }
@@ -314,6 +323,10 @@ p2pi_starting_advance(p2pi_machine *self, int report)
 {
     const p2pi_welcome *results = p2pi_start_values_results(self->start_values);
 
+    if (self->node.masked) {
+        p2pi_masked_start_advance(self);
+        return;
+    }
     if (self->roster != NULL && self->node.phase < P2PI_JOINING && self->join_from == P2PI_NOBODY)
         advance_roster(self);
     p2pi_ending_ok(self, p2pi_loading_advance(self));
@@ -356,7 +369,7 @@ p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
     const p2pi_phase phase = self->node.phase;
     int is_confirmed;
 
-    if (welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number ||
+    if (self->node.masked || welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number ||
         !(phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->missed_start)))
         return;
     is_confirmed = p2pi_readmission_join(self->readmission, i, welcome->run);
@@ -366,7 +379,7 @@ p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
         p2pi_starting_separate(self, k, self->node.sessions[k].number);
     self->join_from = i;
     self->absent_from = welcome->absent_from;
-    if (self->given.problem != NULL)
+    if (has_final_problem(self))
         p2pi_ending_ok(self, prepare_join(self, i));
 }
 

@@ -4,6 +4,7 @@
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
 #include "node/protocol/rounds.h"
+#include "node/protocol/summaries.h"
 
 #include <math.h>
 
@@ -51,7 +52,7 @@ start(p2pi_machine *self, int joining)
 static int
 ready(const p2pi_machine *self)
 {
-    return !p2pi_members_paused(self->members);
+    return !p2pi_members_paused(self->members) && !p2pi_summaries_wait(self);
 }
 
 /* This is called again when the states of rejoining neighbours have arrived. */
@@ -61,6 +62,8 @@ prepare(p2pi_machine *self)
     const p2p_end end = p2pi_ending_due(self);
 
     self->run.activity = P2PI_BETWEEN;
+    if ((end == P2P_END_TOLERANCE || end == P2P_END_ROUNDS) && !p2pi_summaries_after_rounds(self))
+        return 0;
     if (end != P2P_END_NONE || self->end.leaves) {
         p2pi_ending_finish(self, end != P2P_END_NONE ? end : p2pi_ending_requested(self));
         return 0;
@@ -228,6 +231,7 @@ tick(p2pi_machine *self)
     }
     check_sends(self);
     check_mean(self);
+    p2pi_summaries_review(self);
     if (p2pi_link_state_review(self->link_state))
         p2pi_changes_graph(self);
     if (p2pi_members_paused(self->members))

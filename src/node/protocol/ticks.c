@@ -4,6 +4,7 @@
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/loading.h"
+#include "node/protocol/masked_mode.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/starting.h"
@@ -68,9 +69,12 @@ check_agreement(p2pi_machine *self)
 static void
 tick_before_rounds(p2pi_machine *self)
 {
+    const int adds = p2pi_sums_is_open(self->sums) && p2pi_sums_number(self->sums) > 0;
+    const double waits_since = adds ? self->run.waits_since : self->clock.started;
+
     greet_all(self);
     if (self->node.phase == P2PI_OPENING)
-        p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, self->clock.started));
+        p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, waits_since));
     else if (self->node.phase == P2PI_AGREEING)
         p2pi_ending_ok(self, check_agreement(self));
     p2pi_starting_advance(self, 1);
@@ -98,10 +102,12 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     self->clock.due = now + tick_seconds(&self->node);
     p2pi_failure_detector_tick(self->failure_detector);
     p2pi_changes_release(self);
+    p2pi_sums_send(self->sums, 1);
     if (self->node.phase < P2PI_RUNNING)
         tick_before_rounds(self);
     else
         self->mode->tick(self);
+    p2pi_masked_mode_review(self);
     p2pi_ending_review(self);
     p2pi_waits_log(self);
     p2pi_recording_health(self);

@@ -2,7 +2,6 @@
 
 #include "base/fail.h"
 #include "node/state/checkpoint_file.h"
-#include "node/state/rows_digest.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -107,13 +106,13 @@ has_same_rows(const p2pi_checkpoints *self, const char *path)
 
 /* A node that has joined a swarm with new rows may still have some files of its old rows. */
 p2p_status
-p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2p_data *data)
+p2pi_checkpoints_bind_to(p2pi_checkpoints *self, const p2pi_rows_digest *digest)
 {
     const char *other = NULL;
 
-    if (self == NULL || data == NULL || self->has_digest)
+    if (self == NULL)
         return P2P_OK;
-    self->digest = p2pi_rows_digest_of(data);
+    self->digest = *digest;
     self->has_digest = 1;
     for (size_t i = FILES; i-- > 0;)
         if (self->found[i] > 0 && !has_same_rows(self, self->path[i])) {
@@ -126,6 +125,17 @@ p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2p_data *data)
                     "node %u: %s: the rows or columns have changed since this checkpoint: restore the data, or "
                     "remove the checkpoints of all nodes to train again",
                     self->node->rank, other);
+}
+
+p2p_status
+p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2p_data *data)
+{
+    p2pi_rows_digest digest;
+
+    if (self == NULL || data == NULL || self->has_digest)
+        return P2P_OK;
+    digest = p2pi_rows_digest_of(data);
+    return p2pi_checkpoints_bind_to(self, &digest);
 }
 
 /* ---- the list of arrays */
@@ -254,9 +264,9 @@ p2pi_checkpoints_propose(const p2pi_checkpoints *self, p2pi_numbers *own)
     own->values[own->count++] = newest > 0;
 }
 
-/* A new run must not replace the files of an earlier one. A node that joins a running swarm may do so. */
-static p2p_status
-check_unused(const p2pi_checkpoints *self)
+/* A node that joins a running swarm may replace the files. */
+p2p_status
+p2pi_checkpoints_check_unused(const p2pi_checkpoints *self)
 {
     for (size_t i = 0; self != NULL && i < FILES; i++)
         if (access(self->path[i], F_OK) == 0)
@@ -275,7 +285,7 @@ p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_
 
     *round = 0;
     if (agreed->values[agreed->count - 1] <= 0)
-        return check_unused(self);
+        return p2pi_checkpoints_check_unused(self);
     if (named < 0 || named >= P2PI_NEVER)
         return p2p_fail(P2P_EPROTO, "node %u: the others resume from round %g: expected a whole number below %u",
                         rank, named, P2PI_NEVER);

@@ -10,6 +10,7 @@
 #define P2PI_CHECKPOINTS_H
 
 #include "node/core/node_state.h"
+#include "node/state/rows_digest.h"
 
 typedef struct p2pi_checkpoints p2pi_checkpoints;
 
@@ -31,6 +32,10 @@ p2pi_checkpoints *p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t set
  * @return P2P_OK; P2P_EREFUSED: all files belong to other data.
  */
 p2p_status p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2p_data *data);
+/** The same with a digest of the caller. */
+p2p_status p2pi_checkpoints_bind_to(p2pi_checkpoints *self, const p2pi_rows_digest *digest);
+/** P2P_EREFUSED: the folder has files of an earlier run, which a new run must not replace. self may be NULL. */
+p2p_status p2pi_checkpoints_check_unused(const p2pi_checkpoints *self);
 
 /** Add an array to the save or load that must follow, which also reports a lack of memory. self: a p2pi_checkpoints. */
 p2p_status p2pi_checkpoints_add(void *self, const char *name, void *data, size_t bytes);

@@ -212,7 +212,8 @@ add_values(p2pi_health_record *self, p2p_report *report)
     if (*self->validation == NULL ||
         p2p_problem_value(*self->validation, report->x, NULL, 0, &report->validation_value) != P2P_OK)
         report->validation_value = NAN;
-    if (self->gauges == NULL || isnan(report->value))
+    /* These values are of this site alone, and other members can ask for the health record. */
+    if (self->gauges == NULL || self->node->masked || isnan(report->value))
         return;
     self->gauges->node.value = report->value;
     self->gauges->node.value_round = self->node->round;

@@ -1,0 +1,273 @@
+/*
+ * A masked run is a sequence of sums over all sites (node/agreement/sums.h). No round is made without a site, so the
+ * engine never drops an edge. The standing of an edge only serves the log and the health record.
+ *
+ * After each round, the nodes add their votes on the end. They then stay until all sites have the last result.
+ */
+#include "node/protocol/masked_mode.h"
+
+#include "collective/fixed_point.h"
+#include "node/protocol/ending.h"
+#include "node/protocol/summaries.h"
+
+#include <math.h>
+#include <p2popt/units.h>
+
+/* Seconds of silence after which the run no longer waits for a site. */
+static double
+patience(const p2pi_node_state *node)
+{
+    return fmax(node->values->connect_timeout, node->values->return_timeout);
+}
+
+static int
+is_overdue(const p2pi_machine *self, size_t i)
+{
+    const double since = fmax(p2pi_failure_detector_received_at(self->failure_detector, i), self->run.waits_since);
+
+    return self->node.now - since > patience(&self->node);
+}
+
+/* ---- edges */
+
+static int
+drop(p2pi_machine *self, size_t i, int notify, const char *why)
+{
+    const p2pi_node_state *node = &self->node;
+
+    (void)notify;
+    if (p2pi_members_drop(self->members, i, 0, why) && !node->edges[i].finished)
+        p2pi_node_log(node, 2, "waiting for node %u for up to %s, because a masked run has no sum without it",
+                      node->near.peers[i], p2p_quantity_format(P2P_TIME, patience(node)).s);
+    return 0;
+}
+
+static void
+restore(p2pi_machine *self, size_t i)
+{
+    if (self->node.edges[i].standing != P2PI_ABSENT || !p2pi_handshake_is_done(self->handshake, i))
+        return;
+    p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_REJOINED);
+    p2pi_members_restore(self->members, i);
+}
+
+/* ---- votes. Two processors could round a bound differently, so no node ends on its own result */
+
+enum { CONVERGED, STOP, VOTES };
+
+static size_t
+count_votes(p2pi_machine *self)
+{
+    return self->votes.round < self->node.round ? VOTES : 0;
+}
+
+static p2p_status
+fill_votes(p2pi_machine *self, double *share)
+{
+    share[CONVERGED] = p2pi_ending_due(self) == P2P_END_TOLERANCE;
+    share[STOP] = p2pi_ending_requested(self) == P2P_END_STOPPED;
+    return P2P_OK;
+}
+
+static p2p_status
+use_votes(p2pi_machine *self, const double *sums)
+{
+    self->votes.round = self->node.round;
+    if (sums[CONVERGED] == (double)p2p_swarm_size(self->node.swarm))
+        self->votes.end = P2P_END_TOLERANCE;
+    else if (self->node.round >= self->node.values->rounds)
+        self->votes.end = P2P_END_ROUNDS;
+    else if (sums[STOP] > 0)
+        self->votes.end = P2P_END_STOPPED;
+    return P2P_OK;
+}
+
+static const p2pi_summary votes = { "votes on the end", count_votes, fill_votes, use_votes, 0, P2PI_WORDS_INTEGER };
+
+/* ---- rounds */
+
+static uint32_t
+first_round(const p2pi_machine *self, uint32_t model)
+{
+    (void)self, (void)model;
+    return 0;
+}
+
+static void
+start(p2pi_machine *self, int joining)
+{
+    (void)self, (void)joining;
+}
+
+/* Returns 1 if a site may still need the last results from this node. */
+static int
+is_needed(const p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_sums_lags(self->sums, i) && !self->node.edges[i].finished && !is_overdue(self, i))
+            return self->votes.end != P2P_END_STOPPED && p2pi_ending_requested(self) == P2P_END_NONE;
+    return 0;
+}
+
+static int
+ready(const p2pi_machine *self)
+{
+    return !p2pi_summaries_wait(self) && !(self->votes.is_over && is_needed(self));
+}
+
+static void
+conclude(p2pi_machine *self)
+{
+    if (self->votes.end != P2P_END_STOPPED && !p2pi_summaries_after_rounds(self))
+        return;
+    if (!self->votes.is_over)
+        p2pi_sums_send(self->sums, 1);
+    self->votes.is_over = 1;
+    if (!is_needed(self))
+        p2pi_ending_finish(self, self->votes.end);
+}
+
+static int
+prepare(p2pi_machine *self)
+{
+    self->run.activity = P2PI_BETWEEN;
+    if (self->votes.end == P2P_END_NONE &&
+        !p2pi_summaries_advance(self, (const p2pi_summary *const[]){ &votes, NULL }, &(size_t){ 0 }))
+        return 0;
+    if (self->votes.end != P2P_END_NONE)
+        conclude(self);
+    else if (self->end.leaves)
+        p2pi_ending_finish(self, p2pi_ending_requested(self));
+    return self->votes.end == P2P_END_NONE && !self->end.leaves;
+}
+
+static void
+complete(p2pi_machine *self)
+{
+    p2pi_failure_detector_round(self->failure_detector);
+}
+
+/* ---- ticks */
+
+static double
+due(const p2pi_machine *self)
+{
+    return self->clock.due;
+}
+
+/* The open sum lacks site i. */
+static void
+wait_for(p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (p2pi_ending_requested(self) != P2P_END_NONE)
+        p2pi_ending_finish(self, p2pi_ending_requested(self));
+    else if (is_overdue(self, i) || (p2pi_has_left(node, i) && node->edges[i].finished))
+        p2pi_ending_ok(self,
+                       p2p_fail(P2P_ETIMEDOUT,
+                                "node %u: the masked run ends after round %u, because node %u has not returned: "
+                                "%s; return-timeout sets the time to wait",
+                                node->rank, node->round, node->near.peers[i], node->edges[i].why));
+}
+
+static void
+tick(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    for (size_t i = 0; i < node->near.degree && node->phase == P2PI_RUNNING; i++) {
+        p2pi_handshake_greet(self->handshake, i);
+        if (p2pi_takes_part(node, i) && node->edges[i].leaving && p2pi_sums_waits(self->sums)) {
+            const p2pi_edge_state edge = node->edges[i];
+
+            drop(self, i, 0, edge.why);
+        } else if (p2pi_takes_part(node, i) && !node->edges[i].leaving &&
+                   p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+            drop(self, i, 0, p2p_last_error());
+        else if (!p2pi_takes_part(node, i) && p2pi_sums_waits(self->sums))
+            wait_for(self, i);
+    }
+}
+
+/* ---- the end */
+
+/* A site that fails in its rounds may return, unless the sums have caused its error. */
+static int
+ends_run(const p2pi_machine *self, const p2pi_bye *bye)
+{
+    return bye->status == P2P_EDIVERGED ||
+           (bye->status != P2P_OK && self->node.phase < P2PI_RUNNING && !p2pi_sums_has_replayed(self->sums));
+}
+
+p2pi_change
+p2pi_masked_mode_bye(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_bye bye;
+
+    if (p2pi_bye_read(message->payload, message->header.payload, &bye) != P2P_OK)
+        return P2PI_INVALID;
+    p2pi_members_bye(self->members, message->from, &bye, message->header.round);
+    if (ends_run(self, &bye) && self->failed.bye == NULL &&
+        (self->failed.bye = p2pi_arena_take(self->node.arena, sizeof bye)) != NULL) {
+        *self->failed.bye = bye;
+        self->failed.sender = message->header.sender;
+        self->failed.at = self->node.now;
+        p2pi_masked_mode_review(self);
+    } else if (bye.end == P2P_END_STOPPED)
+        p2pi_machine_stop(self, self->node.now);
+    return P2PI_NO_CHANGE;
+}
+
+/* A bye has no details. If a sum has caused the error, this node soon gets that sum, and finds the error itself. */
+void
+p2pi_masked_mode_review(p2pi_machine *self)
+{
+    const double delay = p2pi_sums_number(self->sums) > 0 ? self->node.values->round_timeout / 4 : 0;
+
+    if (self->failed.bye != NULL && self->node.now >= self->failed.at + delay)
+        p2pi_ending_ok(self, p2pi_ending_failure_of(self->failed.bye, self->failed.sender));
+}
+
+static void
+detect_end(p2pi_machine *self)
+{
+    (void)self;
+}
+
+static void
+follow_end(p2pi_machine *self, uint32_t round)
+{
+    (void)self, (void)round;
+}
+
+/* ---- progress */
+
+static uint64_t
+position(const p2pi_machine *self)
+{
+    return p2pi_sums_number(self->sums);
+}
+
+static uint64_t
+vectors_sent(const p2pi_machine *self)
+{
+    return (uint64_t)llround(p2pi_engine_counts(self->engine).vectors);
+}
+
+const p2pi_mode p2pi_masked_mode = {
+    .asynchronous = 0,
+    .first_round = first_round,
+    .start = start,
+    .ready = ready,
+    .prepare = prepare,
+    .complete = complete,
+    .due = due,
+    .tick = tick,
+    .drop = drop,
+    .restore = restore,
+    .detect_end = detect_end,
+    .follow_end = follow_end,
+    .position = position,
+    .vectors_sent = vectors_sent,
+};
