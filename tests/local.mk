@@ -1,5 +1,6 @@
 # Unit programs print TAP through Check; scripts print TAP themselves. Every test may use these variables.
 AM_TESTS_ENVIRONMENT = CK_TAP=1; export CK_TAP; \
+	unset https_proxy HTTPS_PROXY all_proxy ALL_PROXY no_proxy NO_PROXY; \
 	CK_DEFAULT_TIMEOUT=60; export CK_DEFAULT_TIMEOUT; \
 	P2POPT=$(abs_top_builddir)/p2popt; export P2POPT; \
 	P2POPT_LAB=$(abs_top_builddir)/p2popt-lab; export P2POPT_LAB; \
@@ -70,6 +71,7 @@ once = \
 	%D%/swarm/folders.sh \
 	%D%/swarm/site_faults.sh \
 	%D%/swarm/addresses.sh \
+	%D%/swarm/outbound.sh \
 	%D%/swarm/root.sh \
 	%D%/swarm/families.sh \
 	%D%/swarm/status.sh \
@@ -107,7 +109,7 @@ TESTS += %D%/swarm/transports.sh
 .PHONY: check-sites
 check-sites:
 	FAULTS=long $(MAKE) check TESTS="%D%/swarm/site_faults.sh %D%/swarm/addresses.sh"
-EXTRA_DIST += %D%/sites_lib.sh
+EXTRA_DIST += %D%/sites_lib.sh %D%/outbound_lib.sh
 EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt
 
 # Digests of the messages of every method, for results.sh.

@@ -97,6 +97,7 @@ p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
         .context = context,
         .listen = context == NULL && config->listen != NULL ? config->listen : own.endpoint,
         .listen_fd = context == NULL ? config->listen_fd : 0,
+        .name = p2p_swarm_get(config->swarm, "name"),
         .rank = own.rank,
         .degree = near.degree,
         .peers = peers,
@@ -112,8 +113,10 @@ p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
     };
     p2p_status st = peers != NULL && members != NULL ? P2P_OK : p2pi_fail_memory("node", near.degree * sizeof *peers);
 
-    for (size_t i = 0; st == P2P_OK && i < near.degree; i++)
+    for (size_t i = 0; st == P2P_OK && i < near.degree; i++) {
         peers[i] = peer_of(config->swarm, near.peers[i], context != NULL);
+        peers[i].relay = p2pi_swarm_relay_between(config->swarm, config->rank, near.peers[i]);
+    }
     if (st == P2P_OK && (st = p2pi_zmq_open(&self->link, &zmq)) == P2P_OK)
         p2pi_machine_attach(self->machine, self->link);
     free(members);

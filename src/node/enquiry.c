@@ -15,8 +15,9 @@
 static p2p_status
 find_endpoint(const p2p_swarm *swarm, const char *endpoint, size_t *rank)
 {
-    if (p2pi_endpoint_is_nat(endpoint))
-        return p2p_fail(P2P_EINVAL, "endpoint nat: such a node accepts no connections: ask it on its own machine");
+    if (p2pi_endpoint_is_outbound(endpoint))
+        return p2p_fail(P2P_EINVAL, "endpoint %s: such a node accepts no connections: ask it on its own machine",
+                        endpoint);
     for (*rank = 0; *rank < p2p_swarm_size(swarm); ++*rank) {
         const char *own = p2p_swarm_endpoint(swarm, *rank);
 

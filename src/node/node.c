@@ -55,7 +55,7 @@ check_link(const p2p_node_config *config)
             return p2p_fail(P2P_EINVAL, "node %u has no endpoint", near.peers[i]);
     if (listen == NULL)
         return p2p_fail(P2P_EINVAL, "node %zu has no endpoint", config->rank);
-    if (!p2pi_endpoint_is(listen) && !p2pi_endpoint_is_nat(listen))
+    if (!p2pi_endpoint_is(listen) && !p2pi_endpoint_is_outbound(listen))
         return p2p_fail(P2P_EINVAL, "node %zu: listen \"%.80s\": expected " P2PI_ENDPOINT_FORM, config->rank, listen);
     st = check_local(config->swarm, config->rank, listen);
     for (size_t i = 0; i < near.degree && st == P2P_OK; i++)

@@ -53,7 +53,7 @@ check_unique(const p2p_swarm *swarm, const char *what, const char *(*text_of)(co
     if ((all = calloc(swarm->count + 1, sizeof *all)) == NULL)
         return p2pi_fail_memory("swarm", swarm->count * sizeof *all);
     for (size_t i = 0; i < swarm->count; i++)
-        if (text_of(swarm, i) != NULL && !p2pi_endpoint_is_nat(text_of(swarm, i)))
+        if (text_of(swarm, i) != NULL && !p2pi_endpoint_is_outbound(text_of(swarm, i)))
             all[n++] = (named){ text_of(swarm, i), i };
     qsort(all, n, sizeof *all, by_text);
     for (size_t i = 1; i < n && st == P2P_OK; i++)
@@ -65,23 +65,35 @@ check_unique(const p2p_swarm *swarm, const char *what, const char *(*text_of)(co
     return st;
 }
 
+const char *
+p2pi_swarm_relay_between(const p2p_swarm *swarm, size_t i, size_t j)
+{
+    const char *lower = p2p_swarm_endpoint(swarm, i < j ? i : j), *higher = p2p_swarm_endpoint(swarm, i < j ? j : i);
+
+    if (!p2pi_endpoint_is_outbound(lower) || !p2pi_endpoint_is_outbound(higher))
+        return NULL;
+    return p2pi_endpoint_is_relay(lower) ? lower : p2pi_endpoint_is_relay(higher) ? higher : NULL;
+}
+
 static p2p_status
 check_nat(const p2p_topology *topology, const p2p_swarm *swarm)
 {
     for (size_t i = 0; i < swarm->count; i++) {
         const p2p_neighbourhood near = p2p_topology_at(topology, i);
 
-        if (!p2pi_endpoint_is_nat(p2p_swarm_endpoint(swarm, i)))
+        if (!p2pi_endpoint_is_outbound(p2p_swarm_endpoint(swarm, i)))
             continue;
         if (swarm->values.security != P2PI_SECURITY_CURVE)
             return blame_member(swarm, i, p2p_fail(P2P_EINVAL, "node %zu is behind NAT: expected security curve", i));
         for (size_t k = 0; k < near.degree; k++)
-            if (p2pi_endpoint_is_nat(p2p_swarm_endpoint(swarm, near.peers[k])))
-                return blame_member(swarm, i,
-                                    p2p_fail(P2P_EINVAL,
-                                             "nodes %zu and %u are both behind NAT and cannot be neighbours: "
-                                             "forward a port to one of them, or use another topology, such as star",
-                                             i, near.peers[k]));
+            if (p2pi_endpoint_is_outbound(p2p_swarm_endpoint(swarm, near.peers[k])) &&
+                p2pi_swarm_relay_between(swarm, i, near.peers[k]) == NULL)
+                return blame_member(
+                    swarm, i,
+                    p2p_fail(P2P_EINVAL,
+                             "nodes %zu and %u are both behind NAT and cannot be neighbours: "
+                             "give one of them a relay or a port, or use another topology, such as star",
+                             i, near.peers[k]));
     }
     return P2P_OK;
 }

@@ -27,4 +27,7 @@ void p2pi_layout_destroy(p2pi_layout **self);
 size_t p2pi_layout_tree(const p2p_topology *topology, const unsigned char *missing, uint32_t *parent,
                         uint32_t *queue);
 
+/** Returns the endpoint of the relay that an edge uses, or NULL. It is that of the lower rank, if both have one. */
+const char *p2pi_swarm_relay_between(const p2p_swarm *swarm, size_t i, size_t j);
+
 #endif

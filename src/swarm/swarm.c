@@ -340,8 +340,10 @@ p2p_swarm_add(p2p_swarm *self, const char *endpoint, const char *public_key)
 
     if (st != P2P_OK)
         return st;
-    if (endpoint != NULL && !p2pi_endpoint_is(endpoint) && !p2pi_endpoint_is_nat(endpoint))
-        return p2p_fail(P2P_EINVAL, "node %zu: endpoint \"%.80s\": expected " P2PI_ENDPOINT_FORM ", or nat",
+    if (endpoint != NULL && !p2pi_endpoint_is(endpoint) && !p2pi_endpoint_is_outbound(endpoint))
+        return p2p_fail(P2P_EINVAL,
+                        "node %zu: endpoint \"%.80s\": expected " P2PI_ENDPOINT_FORM
+                        ", or else nat or relay://HOST:PORT",
                         self->count, endpoint);
     if (public_key != NULL && !is_z85(public_key))
         return p2p_fail(P2P_EINVAL, "node %zu: key \"%.80s\": expected a public key, 40 characters of Z85",

@@ -17,7 +17,7 @@ share_host(const char *a, const char *b)
 
     if (a == NULL || b == NULL || p2pi_endpoint_is_local(b))
         return 1;
-    return port != NULL && strncmp(a, b, (size_t)(port - a) + 1) == 0;
+    return port != NULL && !p2pi_endpoint_is_relay(a) && strncmp(a, b, (size_t)(port - a) + 1) == 0;
 }
 
 size_t

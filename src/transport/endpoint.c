@@ -1,6 +1,7 @@
 #include "transport/endpoint.h"
 
 #include "base/text.h"
+#include "transport/dial/address.h"
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -27,9 +28,18 @@ p2pi_endpoint_is(const char *text)
 }
 
 int
-p2pi_endpoint_is_nat(const char *endpoint)
+p2pi_endpoint_is_relay(const char *endpoint)
 {
-    return endpoint != NULL && strcmp(endpoint, "nat") == 0;
+    p2pi_address unused;
+
+    return endpoint != NULL && strncmp(endpoint, "relay://", 8) == 0 && strlen(endpoint) <= 255 &&
+           p2pi_address_read(&unused, endpoint + 8, strlen(endpoint + 8), 0);
+}
+
+int
+p2pi_endpoint_is_outbound(const char *endpoint)
+{
+    return endpoint != NULL && (strcmp(endpoint, "nat") == 0 || p2pi_endpoint_is_relay(endpoint));
 }
 
 /* Returns the text after a prefix, or NULL if the text does not begin with it. */

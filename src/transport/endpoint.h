@@ -7,8 +7,10 @@
 
 /** Returns 1 if the text is an address. Its port must be 1 to 65535, although ZeroMQ accepts any number. */
 int p2pi_endpoint_is(const char *text);
-/** Returns 1 for "nat", the endpoint of a node that accepts no connections. endpoint may be NULL. */
-int p2pi_endpoint_is_nat(const char *endpoint);
+/** Returns 1 for relay://HOST:PORT. endpoint may be NULL. */
+int p2pi_endpoint_is_relay(const char *endpoint);
+/** Returns 1 if the node accepts no connections: its endpoint is "nat" or a relay. endpoint may be NULL. */
+int p2pi_endpoint_is_outbound(const char *endpoint);
 /** Returns 1 if only this machine can reach the endpoint. */
 int p2pi_endpoint_is_local(const char *endpoint);
 

@@ -3,6 +3,13 @@ libcore_la_SOURCES += \
 	%D%/host_name.c %D%/host_name.h \
 	%D%/listener.c %D%/listener.h \
 	%D%/transport.c %D%/transport.h \
+	%D%/dial/address.c %D%/dial/address.h \
+	%D%/dial/dial.c %D%/dial/dial.h \
+	%D%/dial/proxy_choice.c %D%/dial/proxy_choice.h \
+	%D%/dial/proxy_dialogue.c %D%/dial/proxy_dialogue.h \
+	%D%/dial/splice.c %D%/dial/splice.h \
+	%D%/dial/stream.c %D%/dial/stream.h \
+	%D%/dial/tunnel.c %D%/dial/tunnel.h \
 	%D%/sim/sim_network.c %D%/sim/sim_network.h \
 	%D%/sim/sim_processor.c %D%/sim/sim_processor.h \
 	%D%/zmq/accepted.c %D%/zmq/accepted.h \
@@ -14,4 +21,5 @@ libcore_la_SOURCES += \
 	%D%/zmq/zmq_packet.c %D%/zmq/zmq_packet.h \
 	%D%/zmq/zmq_peer.c %D%/zmq/zmq_peer.h \
 	%D%/zmq/zmq_socket.c %D%/zmq/zmq_socket.h \
+	%D%/zmq/zmq_tunnel.c %D%/zmq/zmq_tunnel.h \
 	%D%/zmq/zmq_zap.c %D%/zmq/zmq_zap.h

@@ -40,6 +40,8 @@ typedef struct {
     void (*noticed)(void *user, const char *line);
     /** The accepted keys have changed. `changed` was called before for each affected neighbour. */
     void (*admitted)(void *user);
+    /** The proxy or the relay on the way to a neighbour has begun to fail. The link tries again. */
+    void (*hindered)(void *user, size_t neighbour, const char *why);
 } p2pi_link_client;
 
 typedef struct p2pi_link p2pi_link;

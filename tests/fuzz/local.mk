@@ -9,6 +9,7 @@ fuzz_programs = \
 	fuzz_libsvm \
 	fuzz_model \
 	fuzz_npy \
+	fuzz_proxy \
 	fuzz_swarm \
 	fuzz_wire
 fuzz_cppflags = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/fuzz
@@ -70,6 +71,11 @@ fuzz_npy_SOURCES = %D%/fuzz_npy.c %D%/fuzz_data.c %D%/fuzz_data.h $(fuzz_driver)
 fuzz_npy_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"npy\"
 fuzz_npy_LDFLAGS = $(fuzz_ldflags)
 fuzz_npy_LDADD = libcore.la
+
+fuzz_proxy_SOURCES = %D%/fuzz_proxy.c $(fuzz_driver)
+fuzz_proxy_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"proxy\"
+fuzz_proxy_LDFLAGS = $(fuzz_ldflags)
+fuzz_proxy_LDADD = libcore.la
 
 fuzz_swarm_SOURCES = %D%/fuzz_swarm.c $(fuzz_driver)
 fuzz_swarm_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"swarm\"

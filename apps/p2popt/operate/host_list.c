@@ -35,6 +35,10 @@ add_host(host_list *self, const char *text, size_t length)
     snprintf(name, sizeof name, "%.*s", (int)length - 2 * brackets, text + brackets);
     if (self->count == HOSTS_MAX)
         return p2p_fail(P2P_EINVAL, "expected at most %d hosts", HOSTS_MAX);
+    if (length < sizeof name && strncmp(name, "relay://", 8) == 0) {
+        snprintf(self->host[self->count++].name, HOST_SIZE, "%s", name);
+        return P2P_OK;
+    }
     if (length >= sizeof name || !(is_ipv6(name) || (is_name(name) && !brackets)))
         return p2p_fail(P2P_EINVAL, "expected a host name or address without a port; --port-base sets the ports");
     snprintf(self->host[self->count++].name, HOST_SIZE, is_ipv6(name) ? "[%s]" : "%s", name);
@@ -54,6 +58,12 @@ host_list_add(host_list *self, const char *text)
     }
 }
 
+int
+host_list_is_outbound(const char *endpoint)
+{
+    return strcmp(endpoint, "nat") == 0 || strncmp(endpoint, "relay://", 8) == 0;
+}
+
 p2p_status
 host_list_place(host_list *self, size_t rank, size_t nodes, char *endpoint, size_t cap)
 {
@@ -66,8 +76,8 @@ host_list_place(host_list *self, size_t rank, size_t nodes, char *endpoint, size
     if ((port = self->port_base + self->host[first].ports++) > 65535)
         return p2p_fail(P2P_EINVAL, "node %zu would listen on port %d: lower --port-base or name more hosts", rank,
                         port);
-    if (strcmp(self->host[entry].name, "nat") == 0)
-        snprintf(endpoint, cap, "nat");
+    if (host_list_is_outbound(self->host[entry].name))
+        snprintf(endpoint, cap, "%s", self->host[entry].name);
     else
         snprintf(endpoint, cap, "tcp://%s:%d", self->host[entry].name, port);
     return P2P_OK;
@@ -84,7 +94,7 @@ private_network(const char *endpoint)
     unsigned a, b, c, d, port;
 
     if (sscanf(endpoint, "tcp://%3u.%3u.%3u.%3u:%5u", &a, &b, &c, &d, &port) != 5)
-        return strcmp(endpoint, "nat") == 0 ? UNKNOWN_NETWORK : PUBLIC;
+        return host_list_is_outbound(endpoint) ? UNKNOWN_NETWORK : PUBLIC;
     if (a == 10 || (a == 172 && b / 16 == 1) || (a == 192 && b == 168) || (a == 100 && b / 64 == 1))
         return a << 16 | b << 8 | c;
     return PUBLIC;

@@ -178,7 +178,7 @@ print_weights(const p2p_swarm *swarm)
 static int
 is_behind_nat(const p2p_swarm *swarm, size_t rank)
 {
-    return strcmp(p2p_swarm_endpoint(swarm, rank), "nat") == 0;
+    return host_list_is_outbound(p2p_swarm_endpoint(swarm, rank));
 }
 
 static void
@@ -223,7 +223,7 @@ static const command_option options[] = {
     PROBLEM_KEYS,
     { "nodes", OPTION_NODES, "N", "number of nodes (required)" },
     { "output", OPTION_OUTPUT, "DIR", "folder for the files (required; created if necessary)" },
-    { "host", OPTION_HOST, "HOST", "name, IPv4 or IPv6 address, or nat; repeat it or use commas [127.0.0.1]" },
+    { "host", OPTION_HOST, "HOST", "name, address, nat or relay://HOST:PORT; repeat it or use commas [127.0.0.1]" },
     METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
     OPTION_GROUP(GROUP_METHOD),
     TUNED_OPTION(OPTION_TUNED),

@@ -3,6 +3,8 @@
 #include "base/os/os_descriptor.h"
 
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -62,6 +64,19 @@ int
 p2pi_os_accept(int listener)
 {
     return accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+}
+
+/* Keepalive tests a silent connection. The user timeout limits these probes, and the repetition of lost bytes. */
+void
+p2pi_os_watch_connection(int fd, double seconds)
+{
+    const int on = 1, idle = seconds < 30 ? (int)seconds : 30, milliseconds = (int)(1000 * seconds);
+
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &idle, sizeof idle);
+    setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &milliseconds, sizeof milliseconds);
 }
 
 int

@@ -20,6 +20,8 @@ int p2pi_os_memory_file(const char *name);
 int p2pi_os_socket(int domain, int type);
 /** As accept, without the address. */
 int p2pi_os_accept(int listener);
+/** Send without delay, and let a TCP connection fail if its other end has not answered for this number of seconds. */
+void p2pi_os_watch_connection(int fd, double seconds);
 /** Get the user at the other end of a local socket. Returns 0 or -1. */
 int p2pi_os_peer_user(int fd, unsigned long *user);
 

@@ -266,8 +266,10 @@ warn_of_nat(const p2pi_handshake *self)
     for (size_t i = 0; i < node->near.degree; i++) {
         const char *endpoint = p2p_swarm_endpoint(node->swarm, node->near.peers[i]);
 
-        if (endpoint != NULL && !p2pi_endpoint_is_local(endpoint) && !p2pi_is_vacant(node, i) &&
-            !self->of[i].greeted && self->of[i].hello_at == -INFINITY && node->edges[i].why[0] == '\0')
+        if (endpoint != NULL && !p2pi_endpoint_is_local(endpoint) &&
+            p2pi_swarm_relay_between(node->swarm, node->rank, node->near.peers[i]) == NULL &&
+            !p2pi_is_vacant(node, i) && !self->of[i].greeted && self->of[i].hello_at == -INFINITY &&
+            node->edges[i].why[0] == '\0')
             p2pi_node_log(node, 1,
                           "node %u at %s has not answered. If it runs, check whether it and this node are "
                           "both behind NAT or a firewall: one of two neighbours must accept connections",

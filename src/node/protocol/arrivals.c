@@ -172,8 +172,22 @@ admitted(void *user)
     p2pi_signed_digests_renew(((p2pi_machine *)user)->signed_digests);
 }
 
+/* All edges fail with their relay, and one line says so. */
+static void
+hindered(void *user, size_t i, const char *why)
+{
+    p2pi_machine *self = user;
+    int is_known = self->node.phase == P2PI_ENDED;
+
+    for (size_t k = 0; k < self->node.near.degree; k++)
+        is_known = is_known || strncmp(self->node.edges[k].why, why, P2PI_WHY - 1) == 0;
+    if (!is_known)
+        p2pi_node_log(&self->node, 1, "%s; the node tries again", why);
+    p2pi_members_explain(self->members, i, why);
+}
+
 p2pi_link_client
 p2pi_machine_client(p2pi_machine *self)
 {
-    return (p2pi_link_client){ self, arrived, changed, noticed, admitted };
+    return (p2pi_link_client){ self, arrived, changed, noticed, admitted, hindered };
 }

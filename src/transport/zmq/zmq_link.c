@@ -11,6 +11,7 @@
 #include "transport/zmq/zmq_socket.h"
 #include "transport/zmq/zmq_zap.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,8 @@ typedef struct {
     void *context;
     int owns_context;
     void *router;
+    p2pi_zmq_own own;
+    double linger;
     char listen[256]; /* the endpoint it is bound to */
     ino_t file;       /* of the local socket that it has made there; 0: none */
     int wait;         /* the router's receive timeout, as set */
@@ -67,7 +70,7 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
 {
     zmq_link *self = (zmq_link *)link;
 
-    return p2pi_zmq_peer_send(&self->peers[neighbour], self->router, (p2pi_zmq_packet *)packet);
+    return p2pi_zmq_peer_send(&self->peers[neighbour], (p2pi_zmq_packet *)packet);
 }
 
 static int
@@ -76,7 +79,7 @@ send_reply(p2pi_link *link, p2pi_packet *packet)
     zmq_link *self = (zmq_link *)link;
 
     if (self->origin_peer != NULL)
-        return p2pi_zmq_peer_send(self->origin_peer, self->router, (p2pi_zmq_packet *)packet);
+        return p2pi_zmq_peer_send(self->origin_peer, (p2pi_zmq_packet *)packet);
     return self->has_origin && p2pi_zmq_share(self->router, &self->origin, ZMQ_SNDMORE) &&
            p2pi_zmq_share(self->router, &((p2pi_zmq_packet *)packet)->message, 0);
 }
@@ -95,9 +98,14 @@ find_origin(p2pi_link *link)
 static void
 disconnect_origin(p2pi_link *link)
 {
+    const zmq_link *self = (zmq_link *)link;
+    const int fd = find_origin(link);
     p2pi_accepted connection;
+    int found = p2pi_accepted_find(&connection, fd, self->listen);
 
-    if (p2pi_accepted_find(&connection, find_origin(link), ((zmq_link *)link)->listen))
+    for (const p2pi_zmq_peer *peer = self->peers; !found && peer < self->peers + self->degree; peer++)
+        found = peer->incoming != NULL && p2pi_accepted_find(&connection, fd, p2pi_tunnel_endpoint(peer->incoming));
+    if (found)
         p2pi_accepted_close(&connection);
 }
 
@@ -209,9 +217,12 @@ attend_peer(zmq_link *self, size_t neighbour)
 {
     const p2pi_link_client *c = &self->client;
     p2pi_link_event event;
+    char why[400];
 
     while (p2pi_zmq_peer_event(&self->peers[neighbour], &event))
         c->changed(c->user, neighbour, event);
+    if (p2pi_zmq_peer_trouble(&self->peers[neighbour], why, sizeof why))
+        c->hindered(c->user, neighbour, why);
     p2pi_zmq_peer_retry(&self->peers[neighbour]);
 }
 
@@ -380,15 +391,14 @@ open_router(zmq_link *self, const p2pi_zmq_config *config)
     void *s = self->router = p2pi_zmq_socket(self->context, ZMQ_ROUTER, config->listen, frame, config->linger);
     int ok =
         s != NULL && p2pi_zmq_set(s, ZMQ_ROUTER_MANDATORY, 1) && p2pi_zmq_limit(s, config->burst, config->timeout);
+    const int listens = !p2pi_endpoint_is_outbound(config->listen);
     p2p_status st;
 
     if (config->listen_fd > 0 && !is_listening(config->listen_fd))
         return p2p_fail(P2P_EINVAL, "descriptor %d: expected a socket that listens", config->listen_fd);
     if (config->listen_fd <= 0 && (st = p2pi_socket_file_check(config->listen)) != P2P_OK)
         return st;
-    if (ok && p2pi_endpoint_is_nat(config->listen))
-        return P2P_OK;
-    if (ok && self->secure &&
+    if (ok && self->secure && listens &&
         (st = p2pi_guard_start(&self->guard, self->context, s, config->listen, self->degree)) != P2P_OK)
         return st;
     if (ok && self->secure)
@@ -398,10 +408,34 @@ open_router(zmq_link *self, const p2pi_zmq_config *config)
         ok = p2pi_zmq_set(s, ZMQ_USE_FD, config->listen_fd);
     if (!ok)
         return p2p_fail(P2P_EIO, "%s cannot be bound: %s", config->listen, zmq_strerror(zmq_errno()));
+    if (!listens)
+        return P2P_OK;
     snprintf(self->unbound.endpoint, sizeof self->unbound.endpoint, "%s", config->listen);
     if ((st = p2pi_zmq_bind(&self->base)) == P2P_OK && config->listen_fd == 0)
         self->file = p2pi_socket_file_inode(self->listen);
     return st == P2P_ETIMEDOUT ? P2P_OK : st;
+}
+
+static void
+set_own(zmq_link *self, const p2pi_zmq_config *config)
+{
+    const char *name = config->name != NULL ? config->name : "";
+
+    self->own = (p2pi_zmq_own){ self->router, .timeout = config->timeout, .direct = config->direct };
+    if (config->identity != NULL)
+        self->own.identity = *config->identity;
+    crypto_generichash(self->own.swarm, sizeof self->own.swarm, (const uint8_t *)name, strlen(name), NULL, 0);
+}
+
+/* Each connection has a descriptor, and each socket too. A tunnel adds five, and an edge may have two tunnels. */
+static size_t
+count_files(const p2pi_zmq_config *config)
+{
+    size_t files = 5 * config->degree + 18 + 2 * config->helpers;
+
+    for (size_t i = 0; i < config->degree; i++)
+        files += config->peers[i].relay != NULL ? 10 : 0;
+    return files;
 }
 
 p2p_status
@@ -418,20 +452,22 @@ p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config)
     self->client = config->client;
     self->bound = config->message_bound;
     self->degree = config->degree;
+    self->linger = config->linger;
     self->secure = config->identity != NULL;
     self->items = (zmq_pollitem_t *)(self->peers + self->degree);
     self->context = config->context;
     self->owns_context = config->context == NULL;
     if (self->owns_context)
-        st = p2pi_zmq_context(&self->context, 3 * config->degree + 64, 5 * config->degree + 18 + 2 * config->helpers);
+        st = p2pi_zmq_context(&self->context, 3 * config->degree + 64, count_files(config));
     if (st == P2P_OK && self->owns_context)
         zmq_ctx_set(self->context, ZMQ_IO_THREADS, 1 + (int)config->helpers);
     if (st == P2P_OK && self->secure && (st = p2pi_zmq_check_identity(config->identity)) == P2P_OK)
         st = p2pi_zap_start(&self->zap, self->context, config->member_count, config->members);
     if (st == P2P_OK)
         st = open_router(self, config);
+    set_own(self, config);
     for (size_t i = 0; st == P2P_OK && i < self->degree; i++)
-        st = p2pi_zmq_peer_open(&self->peers[i], self->context, config, i);
+        st = p2pi_zmq_peer_open(&self->peers[i], self->context, &self->own, config, i);
     if (st != P2P_OK)
         p2pi_zmq_close(out);
     return st;
@@ -442,7 +478,10 @@ p2pi_zmq_linger(p2pi_link *link, double seconds)
 {
     zmq_link *self = (zmq_link *)link;
 
-    for (size_t i = 0; self != NULL && i <= self->degree; i++)
+    if (self == NULL)
+        return;
+    self->linger = seconds;
+    for (size_t i = 0; i <= self->degree; i++)
         p2pi_zmq_set(i < self->degree ? self->peers[i].dealer : self->router, ZMQ_LINGER, (int)(seconds * 1000));
 }
 
@@ -450,9 +489,11 @@ void
 p2pi_zmq_close(p2pi_link **link)
 {
     zmq_link *self = (zmq_link *)*link;
+    double deadline;
 
     if (self == NULL)
         return;
+    deadline = p2pi_clock() + self->linger;
     if (self->poll > 0)
         close(self->poll);
     for (size_t i = 0; i < self->degree; i++)
@@ -468,7 +509,10 @@ p2pi_zmq_close(p2pi_link **link)
     p2pi_zap_stop(&self->zap);
     if (self->owns_context && self->context != NULL)
         zmq_ctx_term(self->context);
+    for (size_t i = 0; i < self->degree; i++)
+        p2pi_zmq_peer_close_tunnels(&self->peers[i], deadline);
     p2pi_zmq_spares_clear(&self->spares);
+    sodium_memzero(&self->own, sizeof self->own);
     free(self);
     *link = NULL;
 }

@@ -21,13 +21,16 @@ typedef struct {
 typedef struct {
     uint32_t rank;
     char endpoint[256];
-    const char *key; /* public; NULL: none yet */
+    const char *key;   /* public; NULL: none yet */
+    const char *relay; /* endpoint of the relay of this edge; NULL: none */
 } p2pi_zmq_peer_config;
 
 typedef struct {
     void *context;      /* shared with the other nodes of the process; NULL: its own */
-    const char *listen; /* endpoint to bind, or "nat" */
+    const char *listen; /* endpoint to bind, or that of a node without a port */
     int listen_fd;      /* a listening socket to take over; 0: none */
+    const char *name;   /* of the swarm. Only edges with a relay need it */
+    int direct;         /* ignore the proxy of the environment */
     uint32_t rank;
     size_t degree;
     const p2pi_zmq_peer_config *peers;

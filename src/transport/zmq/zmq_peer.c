@@ -5,6 +5,7 @@
 #include "transport/endpoint.h"
 #include "transport/zmq/zmq_socket.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -34,8 +35,10 @@ frame_bytes(const p2pi_zmq_peer *self)
 }
 
 int
-p2pi_zmq_peer_send(p2pi_zmq_peer *self, void *router, p2pi_zmq_packet *packet)
+p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet)
 {
+    void *router = self->own->router;
+
     if (self->inbound.sends && !p2pi_zmq_share(router, &self->inbound.id, ZMQ_SNDMORE))
         return 0;
     return p2pi_zmq_packet_share_pieces(self->inbound.sends ? router : self->dealer, packet, frame_bytes(self));
@@ -57,9 +60,8 @@ p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id)
         return 0;
     if (self->inbound.alone_since == 0)
         self->inbound.alone_since = p2pi_clock();
-    self->inbound.sends =
-        p2pi_endpoint_is_nat(self->endpoint) ||
-        (p2pi_clock() - self->inbound.alone_since > UNREACHABLE && !p2pi_zmq_has(self->dealer, ZMQ_POLLOUT));
+    self->inbound.sends = self->endpoint[0] == '\0' || (p2pi_clock() - self->inbound.alone_since > UNREACHABLE &&
+                                                        !p2pi_zmq_has(self->dealer, ZMQ_POLLOUT));
     return self->inbound.sends;
 }
 
@@ -99,15 +101,53 @@ p2pi_zmq_peer_event(p2pi_zmq_peer *self, p2pi_link_event *event)
     return 0;
 }
 
+int
+p2pi_zmq_peer_trouble(p2pi_zmq_peer *self, char *line, size_t cap)
+{
+    const int has_trouble = p2pi_tunnel_trouble(self->outgoing, line, cap),
+              is_new = has_trouble && !self->is_hindered;
+
+    self->is_hindered = has_trouble || (self->is_hindered && !self->connected);
+    return is_new;
+}
+
 /* ---- connecting */
 
-static int
-connect_peer(const p2pi_zmq_peer *self)
+/* The token is a hash of the swarm and the node that connects, keyed with the X25519 secret of both nodes. */
+static p2p_status
+connect_at_relay(const p2pi_zmq_peer *self, p2pi_tunnel **tunnel, void *socket, p2pi_way way)
 {
-    if ((self->secure && self->key[0] == '\0') || p2pi_endpoint_is_nat(self->endpoint))
-        return 1;
-    return (!self->secure || zmq_setsockopt(self->dealer, ZMQ_CURVE_SERVERKEY, self->key, 41) == 0) &&
-           zmq_connect(self->dealer, self->endpoint) == 0;
+    const char *client = socket == self->dealer ? self->own->identity.public_key : self->key;
+    uint8_t secret[crypto_scalarmult_SCALARBYTES], point[crypto_scalarmult_BYTES], shared[crypto_scalarmult_BYTES];
+    uint8_t subject[sizeof self->own->swarm + sizeof self->key];
+    const int valid = zmq_z85_decode(secret, self->own->identity.secret_key) != NULL &&
+                      zmq_z85_decode(point, self->key) != NULL && crypto_scalarmult(shared, secret, point) == 0;
+
+    memcpy(subject, self->own->swarm, sizeof self->own->swarm);
+    memcpy(subject + sizeof self->own->swarm, client, sizeof self->key);
+    if (valid)
+        crypto_generichash(way.token, sizeof way.token, subject, sizeof subject, shared, sizeof shared);
+    sodium_memzero(secret, sizeof secret);
+    sodium_memzero(shared, sizeof shared);
+    way.side = socket == self->dealer;
+    return valid ? p2pi_zmq_connect(tunnel, socket, &way)
+                 : p2p_fail(P2P_EINVAL, "node %u: a relay needs security curve, and a valid key", self->rank);
+}
+
+static p2p_status
+connect_peer(p2pi_zmq_peer *self)
+{
+    const p2pi_way way = { self->endpoint, .timeout = self->own->timeout, .direct = self->own->direct };
+    p2p_status st;
+
+    if ((self->secure && self->key[0] == '\0') || self->endpoint[0] == '\0')
+        return P2P_OK;
+    if (self->secure && zmq_setsockopt(self->dealer, ZMQ_CURVE_SERVERKEY, self->key, 41) != 0)
+        return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", self->endpoint, zmq_strerror(zmq_errno()));
+    if (!p2pi_endpoint_is_relay(self->endpoint))
+        return p2pi_zmq_connect(&self->outgoing, self->dealer, &way);
+    st = connect_at_relay(self, &self->outgoing, self->dealer, way);
+    return st == P2P_OK ? connect_at_relay(self, &self->incoming, self->own->router, way) : st;
 }
 
 static void
@@ -115,15 +155,17 @@ connect_again(p2pi_zmq_peer *self)
 {
     self->retry_at = 0;
     self->connected = 0;
-    zmq_disconnect(self->dealer, self->endpoint);
+    p2pi_zmq_disconnect(&self->outgoing, self->dealer, self->endpoint);
+    if (self->incoming != NULL)
+        p2pi_zmq_disconnect(&self->incoming, self->own->router, self->endpoint);
     connect_peer(self);
 }
 
-/* A neighbour that has refused the handshake may get a new description. */
+/* A neighbour that has refused the handshake may get a new description. A tunnel connects again by itself. */
 void
 p2pi_zmq_peer_retry(p2pi_zmq_peer *self)
 {
-    if (self->retry_at != 0 && p2pi_clock() >= self->retry_at)
+    if (self->retry_at != 0 && p2pi_clock() >= self->retry_at && self->outgoing == NULL)
         connect_again(self);
 }
 
@@ -162,12 +204,15 @@ set_keys(p2pi_zmq_peer *self, const p2p_identity *own, const char *key)
 
 /* An address has one handshake at a time (zmq_guard.h). On loopback, each node can have its own source address. */
 static void
-set_endpoint(p2pi_zmq_peer *self, const char *endpoint, const p2pi_zmq_config *config)
+set_endpoint(p2pi_zmq_peer *self, const p2pi_zmq_peer_config *peer, const p2pi_zmq_config *config)
 {
+    const char *endpoint = peer->endpoint;
     const unsigned rank = config->rank;
 
-    if (config->identity != NULL && strncmp(endpoint, "tcp://127.", 10) == 0 &&
-        strspn(endpoint + 6, "0123456789.:") == strlen(endpoint + 6))
+    if (p2pi_endpoint_is_outbound(endpoint))
+        snprintf(self->endpoint, sizeof self->endpoint, "%s", peer->relay != NULL ? peer->relay : "");
+    else if (config->identity != NULL && strncmp(endpoint, "tcp://127.", 10) == 0 &&
+             strspn(endpoint + 6, "0123456789.:") == strlen(endpoint + 6))
         snprintf(self->endpoint, sizeof self->endpoint, "tcp://127.1.%u.%u:0;%.32s", rank / 256 % 256, rank % 256,
                  endpoint + 6);
     else
@@ -184,7 +229,8 @@ watch(p2pi_zmq_peer *self, void *context)
 }
 
 p2p_status
-p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_config *config, size_t i)
+p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own, const p2pi_zmq_config *config,
+                   size_t i)
 {
     const char *endpoint = config->peers[i].endpoint;
     void *s = self->dealer = p2pi_zmq_socket(context, ZMQ_DEALER, endpoint, config->message_bound, config->linger);
@@ -192,12 +238,13 @@ p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_config *co
     zmq_msg_init(&self->inbound.id);
     self->inbound.fd = -1;
     self->rank = config->peers[i].rank;
-    set_endpoint(self, endpoint, config);
+    self->own = own;
+    set_endpoint(self, &config->peers[i], config);
     if (s != NULL && p2pi_zmq_limit(s, config->burst, config->timeout) && p2pi_zmq_set(s, ZMQ_IMMEDIATE, 1) &&
         p2pi_zmq_set(s, ZMQ_RECONNECT_IVL, RECONNECT_FIRST) &&
         p2pi_zmq_set(s, ZMQ_RECONNECT_IVL_MAX, RECONNECT_MOST) &&
-        set_keys(self, config->identity, config->peers[i].key) && watch(self, context) && connect_peer(self))
-        return P2P_OK;
+        set_keys(self, config->identity, config->peers[i].key) && watch(self, context))
+        return connect_peer(self);
     return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
 }
 
@@ -212,4 +259,11 @@ p2pi_zmq_peer_close(p2pi_zmq_peer *self)
         zmq_msg_close(&self->inbound.id);
         zmq_close(self->dealer);
     }
+}
+
+void
+p2pi_zmq_peer_close_tunnels(p2pi_zmq_peer *self, double deadline)
+{
+    p2pi_tunnel_close(&self->outgoing, deadline - p2pi_clock());
+    p2pi_tunnel_close(&self->incoming, deadline - p2pi_clock());
 }

@@ -123,7 +123,7 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .members = members,
         .message_bound = bound,
         .linger = 1,
-        .client = { p, arrived, changed, noticed, admitted },
+        .client = { p, arrived, changed, noticed, admitted, NULL },
     };
 
     snprintf(peer.endpoint, sizeof peer.endpoint, "%s", other->endpoint);

@@ -1,0 +1,36 @@
+#include "transport/zmq/zmq_tunnel.h"
+
+#include <zmq.h>
+
+static p2p_status
+fail_for(const char *endpoint)
+{
+    return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
+}
+
+/* The role in CURVE does not depend on the side that binds. */
+p2p_status
+p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way)
+{
+    p2pi_dial dial;
+    p2p_status st;
+
+    *out = NULL;
+    if ((st = p2pi_dial_plan(&dial, way)) != P2P_OK)
+        return st;
+    if (!p2pi_dial_is_needed(&dial))
+        return zmq_connect(socket, way->endpoint) == 0 ? P2P_OK : fail_for(way->endpoint);
+    if ((st = p2pi_tunnel_new(out, &dial)) != P2P_OK)
+        return st;
+    return zmq_bind(socket, p2pi_tunnel_endpoint(*out)) == 0 ? p2pi_tunnel_start(*out) : fail_for(way->endpoint);
+}
+
+void
+p2pi_zmq_disconnect(p2pi_tunnel **tunnel, void *socket, const char *endpoint)
+{
+    if (*tunnel != NULL)
+        zmq_unbind(socket, p2pi_tunnel_endpoint(*tunnel));
+    else
+        zmq_disconnect(socket, endpoint);
+    p2pi_tunnel_close(tunnel, 0);
+}

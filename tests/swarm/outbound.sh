@@ -1,0 +1,62 @@
+#!/bin/sh
+# Nodes that accept no connections, with real proxies and a real relay.
+. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/sites_lib.sh"
+. "$SRCDIR/tests/outbound_lib.sh"
+
+relay_needs_curve() {
+    ! describe plain --host relay://$relay --security none 2>"$work/err" && said "$work/err" "expected security curve"
+}
+check "a relay carries no plain text" relay_needs_curve
+
+invalid_variable() {
+    describe variable --host nat,192.0.2.1,192.0.2.2 && site 0 env https_proxy=ftp://me:secret@gate && ends $pid0 60 &&
+        is "$status" 2 status && said 0.log "https_proxy=ftp://...@gate: expected http://HOST:PORT"
+}
+check "an invalid variable ends the node" invalid_variable
+
+if ! make_internet 2>/dev/null; then
+    skip "proxies and relay" "needs network namespaces, and the packages of tools/setup check"
+    plan
+    exit
+fi
+start_proxies
+
+behind_nat() { site "$1" ip netns exec "$space-$1"; }
+behind() { site 2 ip netns exec "$space-2" env "$@"; }
+# The node has logged this once, although each of its edges has the trouble.
+logs_once() { logs "$1" "$2" && is "$(grep -c "warning: .*$2" "$1.log")" 1 "warnings with $2"; }
+
+dead_relay() {
+    describe relay --host relay://$relay && behind_nat 0 && behind_nat 1 && behind https_proxy=$http_gate &&
+        logs_once 0 "the relay $relay cannot be reached: Connection refused" &&
+        logs_once 2 "the proxy 192.168.1.1:3128 (https_proxy) does not connect to $relay: 500"
+}
+check "a dead relay gives one line" dead_relay
+
+relay_starts() { start_relay && together; }
+check "two sites behind NAT and one behind a proxy meet at the relay" relay_starts
+
+relay_restarts() { stop_relay && logs 0 'no neighbour is left' && start_relay && together; }
+check "the swarm survives a restart of the relay" relay_restarts
+
+node_restarts() { kill -9 $pid2 && ends $pid2 60 && behind all_proxy=$socks_gate && together; }
+check "a killed site returns through SOCKS5" node_restarts
+
+check "the result is the optimum" succeeds
+
+# Site 0 listens on a port that the proxy does not allow.
+direct_edges() {
+    describe direct --topology star --host 198.51.100.1,nat,nat && site 0 ip netns exec "$space-public" && behind_nat 1 &&
+        behind https_proxy=$http_gate && logs_once 2 "does not connect to 198.51.100.1:5600: 403" || return 1
+    kill -9 $pid2 && ends $pid2 60 && behind all_proxy=socks5://site:wrong@192.168.1.1 &&
+        logs_once 2 "wrong user or password" || return 1
+    kill -9 $pid2 && ends $pid2 60 && behind all_proxy=$socks_gate && together &&
+        inside 2 env all_proxy=$socks_gate "$P2POPT" status --swarm swarm.yaml --certificate node-2.cert \
+            tcp://198.51.100.1:5600 || return 1
+    kill -9 $pid1 && ends $pid1 60 && site 1 ip netns exec "$space-1" env https_proxy=http://192.0.2.1 no_proxy=198.51.0.0/16 &&
+        together && succeeds
+}
+check "direct edges and status follow the variables, and a refusal gives one line" direct_edges
+
+plan
