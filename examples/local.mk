@@ -67,5 +67,8 @@ installcheck-local:
 EXTRA_DIST += %D%/hospitals/bonn/patients.csv %D%/hospitals/hof/patients.csv %D%/hospitals/ulm/patients.csv \
 	%D%/hospitals/new.csv %D%/hospitals/reference.py %D%/hospitals/reference.txt
 
+# Starts on clusters, for p2popt-launch(7).
+EXTRA_DIST += %D%/launch/Containerfile %D%/launch/kubernetes-job.yaml %D%/launch/ray_tasks.py %D%/launch/slurm.sbatch
+
 # Solvers for public benchmarks.
 EXTRA_DIST += %D%/benchopt/p2popt_flamby.py %D%/benchopt/p2popt_logreg_l2.py
