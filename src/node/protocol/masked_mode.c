@@ -223,9 +223,12 @@ p2pi_masked_mode_bye(p2pi_machine *self, p2pi_node_message *message)
 void
 p2pi_masked_mode_review(p2pi_machine *self)
 {
-    const double delay = p2pi_sums_number(self->sums) > 0 ? self->node.values->round_timeout / 4 : 0;
+    double delay;
 
-    if (self->failed.bye != NULL && self->node.now >= self->failed.at + delay)
+    if (self->failed.bye == NULL)
+        return;
+    delay = p2pi_sums_number(self->sums) > 0 ? self->node.values->round_timeout / 4 : 0;
+    if (self->node.now >= self->failed.at + delay)
         p2pi_ending_ok(self, p2pi_ending_failure_of(self->failed.bye, self->failed.sender));
 }
 
