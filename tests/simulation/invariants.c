@@ -105,7 +105,7 @@ summed(const p2pi_machine *m)
     return c != NULL && c->route == &p2pi_route_sum_gossip ? c : NULL;
 }
 
-static const p2pi_sums *
+static const p2pi_gossip_sums *
 sums_of(const p2pi_machine *m)
 {
     return summed(m)->own;

@@ -15,7 +15,7 @@ enum { ANNOUNCED, UNSENT, IN_TRANSIT };
 static void
 forget_neighbours(const p2p_collective *c)
 {
-    const p2pi_sums *self = c->own;
+    const p2pi_gossip_sums *self = c->own;
 
     self->epoch->progress = UNSENT;
     for (size_t j = 0; j < c->comm->group.degree; j++)
@@ -26,7 +26,7 @@ forget_neighbours(const p2p_collective *c)
 static void
 begin_epoch(const p2p_collective *c, double number)
 {
-    const p2pi_sums *self = c->own;
+    const p2pi_gossip_sums *self = c->own;
 
     self->epoch->number = number;
     forget_neighbours(c);
@@ -37,7 +37,7 @@ begin_epoch(const p2p_collective *c, double number)
 static void
 sum_edge_changed(p2p_collective *c, size_t neighbour)
 {
-    const p2pi_sums *self = c->own;
+    const p2pi_gossip_sums *self = c->own;
 
     (void)neighbour;
     begin_epoch(c, self->epoch->number + 1);
@@ -70,7 +70,7 @@ accept_announcement(p2pi_transfer *t, size_t member, p2pi_message message)
 }
 
 static p2p_status
-open_state(p2p_collective *c, p2pi_sums *self, const char *name)
+open_state(p2p_collective *c, p2pi_gossip_sums *self, const char *name)
 {
     const p2p_view numbers = { NULL, sizeof(p2pi_epoch) / sizeof(double) + c->comm->group.degree, P2P_F64 };
     p2pi_state *vectors, *epochs;
@@ -88,7 +88,7 @@ open_state(p2p_collective *c, p2pi_sums *self, const char *name)
 static p2p_status
 sum_open(p2p_collective *c, const p2p_collective_config *config)
 {
-    p2pi_sums *self = c->own = p2pi_arena_take(c->comm->arena, sizeof *self);
+    p2pi_gossip_sums *self = c->own = p2pi_arena_take(c->comm->arena, sizeof *self);
     p2pi_transfer model = { .shape = c->shape, .flags = P2PI_MAY_BE_EMPTY, .accept = accept_announcement };
     p2p_status st = self != NULL ? p2pi_encoding_open_compact(c, config) : P2P_ENOMEM;
 
@@ -116,7 +116,7 @@ refreshes(const p2p_collective *c)
 static p2p_status
 announce(const p2p_collective *c)
 {
-    const p2pi_sums *self = c->own;
+    const p2pi_gossip_sums *self = c->own;
     p2pi_transfer *t = self->announcements;
     const p2p_status st = p2pi_hop_use(&c->comm->hop, t, P2PI_TO_ALL);
 
@@ -142,7 +142,7 @@ sum_send(p2p_collective *c, p2p_view x, int change)
 static void
 read_announcements(const p2p_collective *c)
 {
-    const p2pi_sums *self = c->own;
+    const p2pi_gossip_sums *self = c->own;
     const p2pi_group *g = &c->comm->group;
     const p2pi_message *message = self->announcements->message;
     const p2pi_gossip_result add = { self->s, p2p_view_of(self->s), 1 };
@@ -181,7 +181,7 @@ add_own(const p2p_collective *c, double weight, p2p_vec s)
 static p2p_status
 sum_end_hop(p2p_collective *c, size_t hop)
 {
-    const p2pi_sums *self = c->own;
+    const p2pi_gossip_sums *self = c->own;
     const p2pi_group *g = &c->comm->group;
     double weight = 0;
     p2p_status st = P2P_OK;
@@ -203,7 +203,7 @@ sum_end_hop(p2p_collective *c, size_t hop)
 static p2p_status
 sum_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_gossip_result out)
 {
-    const p2pi_sums *self = c->own;
+    const p2pi_gossip_sums *self = c->own;
     const p2p_vec s = self->epoch->progress == UNSENT ? p2pi_comm_scratch(c->comm, c->shape) : self->s;
 
     if (self->epoch->progress == UNSENT)

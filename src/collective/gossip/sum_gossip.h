@@ -26,7 +26,7 @@ typedef struct {
     p2p_vec s;
     p2pi_epoch *epoch;
     p2pi_transfer *announcements; /* the number of an epoch and a reference; empty in most rounds */
-} p2pi_sums;
+} p2pi_gossip_sums;
 
 extern const p2pi_route p2pi_route_sum_gossip;
 
