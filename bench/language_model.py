@@ -80,7 +80,7 @@ def with_ddp(rank, model, adamw, rows, options):
 
 def with_p2popt(rank, model, adamw, rows, options):
     swarm = options.swarm.replace(rank=rank)
-    optimizer = p2popt.torch.Optimizer(adamw, model, swarm, every=options.every, overlap=False)
+    optimizer = p2popt.torch.Optimizer(adamw, model, swarm, every=options.every)
     train(model, optimizer, rows, options.steps)
     optimizer.leave()
     return optimizer.report.bytes_out

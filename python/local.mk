@@ -21,12 +21,12 @@ python_modules = \
 python_torch_modules = \
 	%D%/p2popt/torch/__init__.py \
 	%D%/p2popt/torch/_connection.py \
-	%D%/p2popt/torch/_overlap.py \
+	%D%/p2popt/torch/_mistakes.py \
 	%D%/p2popt/torch/_replica.py \
 	%D%/p2popt/torch/_selection.py \
+	%D%/p2popt/torch/_several.py \
 	%D%/p2popt/torch/_untrained.py \
 	%D%/p2popt/torch/_vector.py \
-	%D%/p2popt/torch/ddp.py \
 	%D%/p2popt/torch/optimizer.py
 python_build_files = %D%/declarations.py %D%/pyproject.toml %D%/setup.py
 EXTRA_DIST += $(python_modules) $(python_torch_modules) $(python_build_files) %D%/tests

@@ -32,7 +32,7 @@ class Remote(torch.Tensor):
             result = function(*arguments, **keywords)
             if name == "cpu" or (name == "as_tensor" and keywords["device"] == "cpu"):
                 return result.as_subclass(torch.Tensor).clone()
-            # `as_subclass` would add a node to the graph in which the overlap looks for the accumulator.
+            # `as_subclass` would add a node to the graph in which DataParallel looks for the accumulator.
             keeps_type = type(result) is not torch.Tensor or name in ("copy_", "expand_as")
             return result if keeps_type else result.as_subclass(cls)
 
@@ -59,7 +59,7 @@ def pinned(monkeypatch):
 @pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
 @pytest.mark.parametrize("method", ["sgd", "dgd:order=atc"])
 def test_a_device_changes_no_result(method, dtype, pinned, monkeypatch):
-    """The run has frozen parameters, statistics, the overlap with one wrong prediction, a checkpoint and unfreezing."""
+    """The run has frozen parameters, statistics, a checkpoint and unfreezing."""
 
     def part(swarm, device, steps, saved):
         model = nn.ParameterList(torch.full([16], 1.0 + swarm.rank, dtype=dtype).to(device) for _ in range(4))
@@ -72,8 +72,6 @@ def test_a_device_changes_no_result(method, dtype, pinned, monkeypatch):
             optimizer.zero_grad()
             model[0].requires_grad_(step > 14)
             sum((1 + swarm.rank) * parameter.sum() for parameter in model).backward()
-            if step == 7:
-                model[3].grad.data.mul_(0.5)
             model.statistics += swarm.rank
             optimizer.step()
         saved = [{name: value.clone() for name, value in model.state_dict().items()}, optimizer.state_dict()]
@@ -85,11 +83,9 @@ def test_a_device_changes_no_result(method, dtype, pinned, monkeypatch):
     def node(swarm, device):
         _, saved = part(swarm, device, range(11), [])
         values, _ = part(second.replace(rank=swarm.rank), device, range(11, 18), saved)
-        assert reported and pinned == ([48, 48, 64] if device is DEVICE else [])
+        assert pinned == ([48, 48, 64] if device is DEVICE else [])
         return values
 
-    reported, report = [], p2popt.Node.layer
-    monkeypatch.setattr(p2popt.Node, "layer", lambda node, index: (reported.append(index), report(node, index)))
     first, second = (exact_swarm(method=method, part=64) for _ in range(2))
     results = [run(lambda swarm: node(swarm, device), first) for device in (DEVICE, torch.device("cpu"))]
     assert np.array_equal(*results)

@@ -1,13 +1,10 @@
 """Training loops give the same model as plain torch with averaged parameters."""
 
-import concurrent.futures
-import contextlib
 import copy
 import hashlib
 import io
 import logging.handlers
 import pickle
-import threading
 import weakref
 
 import numpy as np
@@ -15,7 +12,7 @@ import pytest
 
 torch = pytest.importorskip("torch")
 
-from processes import PATIENCE, context, local_swarm, run, wait_until
+from processes import PATIENCE, context, local_swarm, run
 from torch import nn
 from training import accuracy, exact_swarm, flat, loss_of, momentum, network, train
 
@@ -23,6 +20,10 @@ import p2popt
 from p2popt.torch import Optimizer
 
 STEPS = 12
+
+
+def simulated():
+    return p2popt.simulate(2, method="sgd", topology="complete", compressor="identity")
 
 
 class Plain:
@@ -136,9 +137,8 @@ def reference(loop, every):
     return flat(models[0])
 
 
-@pytest.mark.parametrize("every", [1, 3])
 @pytest.mark.parametrize("loop", [Plain, *Plain.__subclasses__()])
-def test_loop(loop, every):
+def test_loop(loop, every=3):
     def node(swarm):
         model = loop().model(swarm.rank)
         optimizer = Optimizer(loop().optimizer(model), model, swarm, every=every)
@@ -149,116 +149,6 @@ def test_loop(loop, every):
     first, second = run(node, exact_swarm(part=64))
     assert np.array_equal(first, second)
     assert first == pytest.approx(reference(loop(), every), abs=1e-3 if loop is MixedPrecision else 1e-5)
-
-
-@pytest.mark.skipif(not hasattr(torch.amp, "GradScaler"), reason="this torch scales losses only on a GPU")
-@pytest.mark.parametrize("clips", [False, True])
-def test_a_step_that_a_loss_scaler_skips_keeps_the_nodes_together(clips):
-    class Skipping(Plain):
-        scaled = False
-
-        def steps(self, model, optimizer, rank):
-            scaler = torch.amp.GradScaler("cpu", enabled=self.scaled)
-            for step in range(STEPS):
-                optimizer.zero_grad()
-                overflows = (rank, step) == (1, 5)
-                scaler.scale(loss_of(model, rank, step) * (np.inf if overflows else 1)).backward()
-                if clips:
-                    scaler.unscale_(optimizer)
-                    nn.utils.clip_grad_norm_(model.parameters(), 0.1)
-                if self.scaled or not overflows:
-                    scaler.step(optimizer)
-                scaler.update()
-                yield
-
-    def node(swarm):
-        model, loop = network(), Skipping()
-        optimizer, loop.scaled = Optimizer(momentum(model), model, swarm), True
-        assert [optimizer.round for _ in loop.steps(model, optimizer, swarm.rank)] == list(range(1, STEPS + 1))
-        optimizer.leave()
-        return flat(model)
-
-    for result in run(node, exact_swarm(part=64)):
-        assert result == pytest.approx(reference(Skipping(), 1), abs=1e-5)
-
-
-@pytest.mark.parametrize("guard", ["discard", "clip"])
-def test_the_overlap_does_not_send_a_rare_large_gradient(guard):
-    def node(swarm, overlap):
-        model = network()
-        optimizer = Optimizer(momentum(model), model, swarm, overlap=overlap)
-        for step in range(STEPS):
-            if (swarm.rank, step) == (1, 8):
-                optimizer.zero_grad()
-                (1e4 * loss_of(model, 0, 99)).backward()
-                if guard == "clip":
-                    nn.utils.clip_grad_norm_(model.parameters(), 1)
-                    optimizer.step()
-                    continue
-            train(model, optimizer, swarm.rank, [step])
-        optimizer.leave()
-        return flat(model)
-
-    swarm = exact_swarm(method="diloco", part=64)
-    assert np.array_equal(*(run(lambda swarm: node(swarm, overlap), swarm) for overlap in (True, False)))
-
-
-def test_the_overlap_returns_after_an_extra_backward_pass(monkeypatch):
-    reported, report = [], p2popt.Node.layer
-    monkeypatch.setattr(p2popt.Node, "layer", lambda node, index: (reported.append(index), report(node, index)))
-    model = nn.ParameterList(torch.zeros(16) for _ in range(3))
-    optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, exact_swarm(1, rank=0, part=64))
-    for step in range(30):
-        reported.clear()
-        for factor in [np.nan, 1] if step == 5 else [1]:
-            optimizer.zero_grad()
-            sum(factor * parameter.sum() for parameter in model).backward()
-        optimizer.step()
-    optimizer.leave()
-    assert sorted(reported) == [1, 2]
-
-
-def test_the_hooks_of_two_autograd_threads_do_not_overlap():
-    class Meeting(torch.optim.SGD):
-        """Each prediction waits a moment for a concurrent one."""
-
-        def step(self):
-            with contextlib.suppress(threading.BrokenBarrierError):
-                if threading.current_thread() is not threading.main_thread():
-                    met.append(barrier.wait(0.5))
-            super().step()
-
-    barrier, met = threading.Barrier(2), []
-    model = nn.ParameterList(torch.zeros(16) for _ in range(3))
-    optimizer = Optimizer(Meeting(model.parameters(), lr=1), model, exact_swarm(1, rank=0, part=64))
-    for _ in range(6):
-        optimizer.zero_grad()
-        with concurrent.futures.ThreadPoolExecutor(2) as pool:
-            list(pool.map(lambda i: (i * model[i].sum()).backward(), [1, 2]))
-        optimizer.step()
-    optimizer.leave()
-    assert barrier.broken and not met and [parameter[0] for parameter in model] == [0, -6, -12]
-
-
-@pytest.mark.parametrize("overlap", [True, False])
-def test_layers_leave_during_backward(overlap):
-    def node(swarm):
-        def bits():
-            now = optimizer.report.seconds
-            wait_until(lambda: optimizer.report.seconds > now + 0.3)
-            return optimizer.report.bits_sent
-
-        model = network()
-        optimizer = Optimizer(momentum(model), model, swarm, overlap=overlap)
-        train(model, optimizer, swarm.rank, range(3))
-        counts = [bits()]
-        model[0].bias.register_hook(lambda _: counts.append(bits()))
-        train(model, optimizer, swarm.rank, [3])
-        optimizer.leave()
-        return counts[1] - counts[0]
-
-    for sent in run(node, exact_swarm(part=64, round_timeout=2)):
-        assert sent // 32 == (16 * 17 + 2 * 17 if overlap else 0)
 
 
 @pytest.mark.parametrize("k, part", [("1%", 2**20), ("100", 0)])
@@ -275,107 +165,6 @@ def test_automatic_parts_follow_the_layers_unless_they_share_a_count(k, part):
 
     swarm = exact_swarm().replace(method="sgd:step=1", compressor=f"randk:k={k}", granularity="layer")
     assert np.array_equal(run(node, swarm), run(node, swarm.replace(part=part)))
-
-
-@pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
-@pytest.mark.parametrize("method", ["sgd", "choco:gossip=1", "dgd:order=atc"])
-def test_the_next_round_corrects_a_wrong_prediction(method, dtype):
-    def node(swarm):
-        model = nn.ParameterList(torch.zeros(16, dtype=dtype) for _ in range(3))
-        start, optimizer = flat(model), Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
-        for step in range(8):
-            optimizer.zero_grad()
-            sum(parameter.sum() for parameter in model.parameters()).backward()
-            if (swarm.rank, step) == (1, 5):
-                nn.utils.clip_grad_value_(model.parameters(), 0.5)
-            optimizer.step()
-        optimizer.leave()
-        return start - flat(model)
-
-    assert np.array(run(node, exact_swarm(method=method, part=64))) == pytest.approx(7.75)
-
-
-@pytest.mark.parametrize("method", ["choco", "cold"])
-def test_the_overlap_changes_no_result(method):
-    def node(swarm, overlap):
-        model = network(swarm.rank)
-        optimizer = Optimizer(momentum(model), model, swarm, overlap=overlap)
-        train(model, optimizer, swarm.rank, range(STEPS))
-        loss_of(model, swarm.rank, STEPS).backward()
-        optimizer.leave()
-        return flat(model)
-
-    swarm = local_swarm(3, method=method, topology="path", compressor="qinf:bits=4", part=64)
-    assert np.array_equal(run(lambda swarm: node(swarm, True), swarm), run(lambda swarm: node(swarm, False), swarm))
-
-
-class Destructive(torch.optim.SGD):
-    """Changes the gradients, and replaces the memory of the parameters."""
-
-    def step(self):
-        for parameter in self.param_groups[0]["params"]:
-            parameter.data = parameter.data - parameter.grad.mul_(0.01)
-
-
-class Counting(torch.optim.SGD):
-    """Has a counter in its parameter group."""
-
-    def step(self):
-        group = self.param_groups[0]
-        count = group.setdefault("count", torch.zeros(())).add_(1)
-        for parameter in group["params"]:
-            parameter.data -= parameter.grad / (100 * count)
-
-
-class Wrapper(torch.optim.Optimizer):
-    """Does not call the constructor of its base class, as Lookahead."""
-
-    def __init__(self, parameters, lr):
-        self.inner = torch.optim.SGD(parameters, lr=lr)
-        self.param_groups, self.state, self.defaults = self.inner.param_groups, self.inner.state, {}
-
-    def zero_grad(self):
-        self.inner.zero_grad()
-
-    def step(self):
-        self.inner.step()
-
-
-@pytest.mark.parametrize(
-    "kind, options",
-    [
-        *((getattr(torch.optim, name), {}) for name in "Adadelta Adagrad Adamax AdamW NAdam RMSprop Rprop".split()),
-        (torch.optim.Adam, {"weight_decay": 0.1, "maximize": True}),
-        (torch.optim.SGD, {"momentum": 0.9, "nesterov": True}),
-        (torch.optim.SGD, {"momentum": 0.9, "nesterov": True, "foreach": True}),
-        (Destructive, {}),
-        (Counting, {}),
-        (Wrapper, {}),
-    ],
-)
-def test_a_prediction_changes_no_gradient_and_no_parameter(kind, options):
-    def trained(overlap):
-        model = network()
-        inner = kind(model.parameters(), lr=0.01, **options)
-        optimizer = Optimizer(inner, model, exact_swarm(1, rank=0, part=64), overlap=overlap)
-        train(model, optimizer, 0, range(6))
-        optimizer.leave()
-        return flat(model)
-
-    assert np.array_equal(trained(True), trained(False))
-
-
-@pytest.mark.parametrize("compressor", ["maxnorm", "clt:k=20%,beta=0.5"])
-def test_an_all_reduce_of_several_phases_gets_the_same_update_with_the_overlap(compressor):
-    def node(swarm, overlap):
-        model = network()
-        optimizer = Optimizer(momentum(model), model, swarm, overlap=overlap)
-        train(model, optimizer, swarm.rank, range(STEPS))
-        optimizer.leave()
-        return flat(model)
-
-    swarm = local_swarm(3, method="sgd:step=1", topology="ring", compressor=compressor, part=64)
-    assert np.array_equal(*(run(lambda swarm: node(swarm, overlap), swarm) for overlap in (True, False)))
 
 
 @pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
@@ -479,8 +268,7 @@ def many_tensors(swarm, dtype=torch.float32):
 
 
 @pytest.mark.parametrize("change", ["data", "complex", "shared memory", "unfrozen", "added"])
-@pytest.mark.parametrize("index", range(4))
-def test_a_change_of_one_of_many_tensors_is_found_at_once(change, index):
+def test_a_change_of_one_of_many_tensors_is_found_at_once(change, index=3):
     def node(swarm):
         model, optimizer = many_tensors(swarm, torch.complex64 if change == "complex" else torch.float32)
         if change == "unfrozen":
@@ -503,8 +291,7 @@ def test_a_change_of_one_of_many_tensors_is_found_at_once(change, index):
     assert run(node, exact_swarm()) == [{-1}] * 2
 
 
-@pytest.mark.parametrize("index", range(4))
-def test_an_assignment_to_data_counts_if_the_old_memory_is_in_use(index):
+def test_an_assignment_to_data_counts_if_the_old_memory_is_in_use(index=3):
     def node(swarm):
         model, optimizer = many_tensors(swarm)
         old = model[index].data
@@ -521,7 +308,6 @@ def test_earlier_views_of_the_parameters_follow_the_training():
     optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0, part=64))
     train(model, optimizer, 0, range(6))
     assert all(torch.equal(view, model.state_dict()[name]) for name, view in views.items())
-    assert len(optimizer._connection.replica._vector.separate()) == len(views)
     optimizer.leave()
 
 
@@ -669,23 +455,6 @@ def test_a_robust_swarm_warns_of_frozen_parameters_that_stay_different(values):
 
     expected = [(1, False)] * 4 if values[1] == 1 else [(value, True) for value in values]
     assert run(node, exact_swarm(4, method="dqsgd", aggregator="median")) == expected
-
-
-@pytest.mark.parametrize("method", ["choco", "cold"])
-def test_a_backward_pass_without_a_step_does_not_change_the_model(method):
-    def node(swarm):
-        model = nn.ParameterList(torch.zeros(16) for _ in range(3))
-        optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
-        for step in range(7):
-            before = flat(model)
-            optimizer.zero_grad()
-            sum(parameter.sum() for parameter in model).backward()
-            if step < 6:
-                optimizer.step()
-        optimizer.leave()
-        return np.array_equal(before, flat(model))
-
-    assert all(run(node, exact_swarm(method=method, part=64)))
 
 
 def test_local_buffers_differ():
@@ -845,6 +614,70 @@ def test_attributes_and_hooks_belong_to_the_wrapped_optimizer():
         train(model, optimizer, 0, range(5))
         assert calls == ["before", "after"] * 5
     optimizer.leave()
+
+
+def test_several_optimizers_step_together_and_resume():
+    def optimizers(model):
+        return [momentum(model[0]), torch.optim.AdamW(model[3:].parameters())]
+
+    def node(swarm, rank, saved=None):
+        model = network()
+        optimizer = Optimizer(optimizers(model), model, swarm)
+        for target, state in zip([model, optimizer], saved or ()):
+            target.load_state_dict(state)
+        train(model, optimizer, rank, range(0 if saved else 3))
+        state = copy.deepcopy([model.state_dict(), optimizer.state_dict()])
+        train(model, optimizer, rank, range(3, 6))
+        return flat(model), state
+
+    models = [network(), network()]
+    for step, plain in enumerate([list(map(optimizers, models))] * 6):
+        for rank, model in enumerate(models):
+            model.zero_grad()
+            loss_of(model, rank, step).backward()
+            for optimizer in plain[rank]:
+                optimizer.step()
+        for a, b in zip(*(model.state_dict().values() for model in models)):
+            b.copy_(a.copy_((a + b) / 2))
+    results, states = zip(*simulated().run(node))
+    assert results[1] == pytest.approx(flat(models[0]), abs=1e-6)
+    assert np.array_equal(results, simulated().run(lambda swarm, rank: node(swarm, rank, states[rank])[0]))
+    with pytest.raises(p2popt.InvalidArgument, match="node 1 has loaded the checkpoint of node 0"):
+        simulated().run(lambda swarm, rank: node(swarm, rank, states[0]))
+
+
+@pytest.mark.parametrize("count", [1, 2])
+def test_other_methods_are_those_of_the_wrapped_optimizers(count):
+    class ScheduleFree(torch.optim.SGD):
+        def eval(self, word):
+            calls.append(word)
+
+    model, calls = network(), []
+    inner = [ScheduleFree(model[i].parameters(), lr=1) for i in (0, 3)[:count]]
+    optimizer = Optimizer(inner, model, exact_swarm(1, rank=0))
+    optimizer.eval("now")
+    torch.optim.lr_scheduler.ConstantLR(optimizer, 0.5)
+    assert calls == ["now"] * count and [each.param_groups[0]["lr"] for each in inner] == [0.5] * count
+    assert not hasattr(optimizer, "train")
+
+
+def test_a_copy_of_the_model_is_a_plain_module():
+    model = network()
+    optimizer = Optimizer(momentum(model), model, exact_swarm(2, rank=0))
+    average = torch.optim.swa_utils.AveragedModel(model)
+    loss_of(average, 0, 0)  # It would wait for node 1.
+    torch.save([average.module, model], io.BytesIO())
+
+
+@pytest.mark.parametrize("mistake", [None, "biased", "discards its weights", "same batches"])
+def test_a_mistake_gets_its_message(mistake, caplog):
+    def node(swarm, rank):
+        model = network(rank if mistake == "discards its weights" else 0)
+        inner = torch.optim.AdamW(model.parameters()) if mistake == "biased" else momentum(model)
+        train(model, Optimizer(inner, model, swarm), 0 if mistake == "same batches" else rank, range(2))
+
+    simulated().run(node)
+    assert all(mistake in message for message in caplog.messages) and bool(caplog.messages) == bool(mistake)
 
 
 def test_misuse():

@@ -1,6 +1,5 @@
 """The consecutive runs of one optimizer."""
 
-import logging
 import threading
 import weakref
 from typing import Any, Callable
@@ -8,41 +7,42 @@ from typing import Any, Callable
 import torch
 
 from ..swarm import Swarm
+from ._mistakes import logger
 from ._replica import Replica
 from ._selection import mask_of, parameters_of
 
 _INCOMPLETE = (
     "the trained parameters have changed, so the swarm starts again: it waits for all nodes, also if they have left"
 )
-_logger = logging.getLogger("p2popt")
 
 
-def _before_forward(model: torch.nn.Module, method: Callable[[], Any]) -> list[Any]:
-    """Call a method before any module runs, as long as its object exists. Return the handles of the hooks."""
-    reference = weakref.WeakMethod(method)
+def _before_forward(model: torch.nn.Module, method: Callable[[], Any]) -> Callable[[], Any]:
+    """Call a method before any module of the model runs, until its object is freed or the result is called.
 
-    def call(*_inputs: Any) -> None:
-        if alive := reference():
+    The hook is global, because a copy of the model would keep the hooks of its modules.
+    """
+    reference, modules = weakref.WeakMethod(method), weakref.WeakSet(model.modules())
+
+    def call(module: torch.nn.Module, _inputs: Any) -> None:
+        if module in modules and (alive := reference()):
             alive()
 
     hook = torch.compiler.disable(call) if hasattr(torch, "compiler") else call
-    modules = [module for module in model.modules() if not isinstance(module, torch.jit.ScriptModule)]
-    return [module.register_forward_pre_hook(hook) for module in modules]
+    handle = torch.nn.modules.module.register_module_forward_pre_hook(hook)
+    return weakref.finalize(method.__self__, handle.remove)
 
 
 class Connection:
     """Opens a run at the first forward pass, and a new one when the trained parameters change."""
 
-    def __init__(
-        self, optimizer: torch.optim.Optimizer, model: torch.nn.Module, swarm: Swarm, buffers: str, overlap: bool
-    ) -> None:
-        self.optimizer = optimizer
+    def __init__(self, optimizer: torch.optim.Optimizer, model: torch.nn.Module, swarm: Swarm, buffers: str) -> None:
+        self.optimizer, self.rank = optimizer, swarm.rank
         self.replica: Replica | None = None
         self.saved: dict[str, Any] = {}  # the state from which the next run resumes
-        self._model, self._swarm, self._buffers, self._overlap = model, swarm, buffers, overlap
+        self._model, self._swarm, self._buffers = model, swarm, buffers
         self._earlier: int | None = None  # rounds before the present run
         self._first_mask = mask_of(optimizer)
-        self._triggers = _before_forward(model, self.open)
+        self._remove_trigger = _before_forward(model, self.open)
 
     def open(self) -> Replica:
         """Return the present run. Connect if there is none."""
@@ -53,11 +53,8 @@ class Connection:
                 self.replica = Replica(
                     self.optimizer, self._model, self._swarm, self._buffers, self.saved, self._earlier
                 )
-                if self._overlap:
-                    self.replica.watch_backward(self.optimizer)
             self.saved = {}
-            for trigger in self._triggers:
-                trigger.remove()
+            self._remove_trigger()
         return self.replica
 
     def reopen(self) -> None:
@@ -71,7 +68,7 @@ class Connection:
         replica.exchange()
 
     def _open_again(self) -> Replica:
-        notice = threading.Timer(float(self._swarm["round-timeout"]), _logger.warning, [_INCOMPLETE])
+        notice = threading.Timer(float(self._swarm["round-timeout"]), logger.warning, [_INCOMPLETE])
         notice.start()
         try:
             return self.open()

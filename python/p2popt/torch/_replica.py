@@ -1,9 +1,10 @@
 """A model that is connected to a swarm."""
 
 import ctypes
-import logging
+import math
 import struct
 import time
+import zlib
 from typing import Any
 
 import torch
@@ -12,17 +13,15 @@ from .._library import lib
 from ..errors import NotSupported, RunEnded
 from ..node import Node
 from ..swarm import Swarm
-from ._overlap import Overlap, make_buckets
+from ._mistakes import OTHER_WEIGHTS, SAME_BATCHES, logger
 from ._selection import Selection
 from ._untrained import Constants, Statistics, classify_buffers
-from ._vector import Vector
+from ._vector import Vector, real
 
 _ENDLESS = 4_000_000_000  # the maximum of the swarm key `rounds`
-_AUTOMATIC_PART = 2**20  # bytes
 _SLOW_LINK = 1_250_000  # bytes a second
 _TIMEOUTS = ("round_timeout", "round_timeout_most", "connect_timeout")
 _HEAD = struct.Struct("<Q")  # begins the kept data: the rounds of earlier runs
-_logger = logging.getLogger("p2popt")
 
 
 def _return_free_memory() -> None:
@@ -31,7 +30,7 @@ def _return_free_memory() -> None:
         trim(ctypes.c_size_t(0))
 
 
-def _adapt(swarm: Swarm, vector: Vector) -> Swarm:
+def adapt(swarm: Swarm, vector: Vector) -> Swarm:
     if len(swarm) == 2 and swarm["topology"] in ("ring", "path"):
         swarm = swarm.replace(topology="complete")  # the same graph, but neither node depends on the other
     # A node that joins gets the whole model from each neighbour. No sign of life arrives during this transfer.
@@ -61,20 +60,20 @@ class Replica:
         statistics, tables = classify_buffers(model) if buffers == "mean" else ([], [])
         self.steps = 0  # local steps in this round
         self.running = True
-        self.overlap: Overlap | None = None
         self._vector = vector = Vector(trained)
-        _return_free_memory()  # the former memory of the parameters
+        vector.store()
         limit = min(2**16 + 4 * vector.x.nbytes, 2**30) - _HEAD.size
         self._constants = Constants(untrained, model, tables, limit)
         self._next_refresh = 0.0
         self._statistics = Statistics(model, statistics)
         state = saved["method"].cpu().numpy().tobytes() if "method" in saved else None
         if "start" in saved:
-            torch.from_numpy(vector.x).copy_(saved["start"])
+            vector.whole.copy_(saved["start"])
             vector.load()
+        own = zlib.crc32(vector.x)
         kept = _HEAD.pack(earlier or 0) + self._constants.pack()
         self.node = Node(
-            _adapt(swarm, vector), vector.x, layers=vector.shapes, formats=vector.formats, kept=kept, state=state
+            adapt(swarm, vector), vector.x, layers=vector.shapes, formats=vector.formats, kept=kept, state=state
         )
         try:
             self._rounds = int(self.node.swarm["rounds"])
@@ -83,6 +82,8 @@ class Replica:
             if earlier is None and "start" not in saved:  # else the program has its own values
                 self._constants.unpack(self.node.kept[_HEAD.size :])
                 vector.load()  # a constant may be a view of a trained parameter
+            if self.round == 0 and earlier is None and zlib.crc32(vector.x) != own:
+                logger.warning(OTHER_WEIGHTS, swarm.rank, "the swarm")
             self._start(saved)
             _return_free_memory()  # the message with the first model
         except BaseException:
@@ -96,8 +97,8 @@ class Replica:
     def _start(self, saved: dict) -> None:
         if self.round == saved.get("round"):
             self.steps = saved["steps"]
-            for layer, value in zip(self._vector.layers, saved["local"]):
-                layer.parameter.data.copy_(value)
+            for parameter, value in zip(self._vector.parameters, saved["local"]):
+                real(parameter).copy_(value)
             return
         joins = self.node.round > 0
         robust = lib.p2p_swarm_tolerated(self.node.swarm.handle) > 0
@@ -111,39 +112,33 @@ class Replica:
             self._statistics.average(self.node, contributes=gives and not joins)
 
     def _advance(self) -> None:
-        separate = self._vector.separate()
-        for layer in separate:
-            layer.store(layer.parameter.data)
-        errors = self.overlap.settle() if self.overlap else ()
+        self._vector.store()
         self.running = self.node.next()
-        for layer in separate:
-            layer.load()
-        for parameter, error in errors:
-            parameter.data.add_(error)
-
-    def watch_backward(self, optimizer: torch.optim.Optimizer) -> None:
-        """Install the hooks, if the node sends the model in parts."""
-        part = self.node.swarm["part"]
-        size = _AUTOMATIC_PART if part == "auto" else int(part)
-        if size > 0 and (buckets := make_buckets(self._vector.layers, size)):
-            self.overlap = Overlap(optimizer, self.node, self._vector.layers, buckets)
+        self._vector.load()
 
     def before_step(self) -> None:
         if not self.running:
             end = "rounds" if self.round >= self._rounds else self.node.end or "left"
             raise RunEnded(f"the run has ended after round {self.round}: {end}")
-        if self.overlap:
-            self.overlap.before_step()
 
     def after_step(self, every: int) -> bool:
         """Count a step, and end the round after `every` steps. The result is that of `exchange`."""
         self.steps += 1
+        if self.steps >= every and self.round == 0:
+            self._compare_gradients()
         return self.steps >= every and self.exchange()
 
-    def arm(self, every: int) -> None:
-        """Let the next backward pass send layers, if its step ends a round."""
-        if self.overlap:
-            self.overlap.armed = self.running and self.steps + 1 == every
+    def _compare_gradients(self) -> None:
+        """Warn if the norms of the gradients have no variance, although the ranks have."""
+        swarm = self.node.swarm
+        if lib.p2p_swarm_tolerated(swarm.handle) > 0:
+            return
+        gradients = [p.grad for p in self._vector.parameters if p.grad is not None and not p.grad.is_sparse]
+        norm = math.hypot(*map(torch.linalg.vector_norm, gradients))
+        norm = norm if norm < 1e75 else 0
+        mean, square, rank, rank_square = self.node.mean([norm, norm**2, swarm.rank, swarm.rank**2])
+        if norm > 0 and math.isclose(mean**2, square, rel_tol=1e-14) and rank ** 2 < rank_square:
+            logger.warning(SAME_BATCHES, swarm.rank)
 
     def exchange(self) -> bool:
         """Send the change of the model since the last round, and get the next model.
@@ -180,14 +175,11 @@ class Replica:
 
     def _has_changed(self) -> bool:
         """Return True if the program has changed the parameters after a complete round."""
-        for layer in self._vector.separate():
-            layer.store(layer.parameter.data)
+        self._vector.store()
         point = self.node._point()
-        return point is not None and not torch.equal(torch.from_numpy(point), torch.from_numpy(self._vector.x))
+        return point is not None and not torch.equal(torch.from_numpy(point), self._vector.whole)
 
     def disconnect(self) -> None:
-        if self.overlap:
-            self.overlap.close()
         if self.running and not self._has_changed():
             self.node.leave()  # the iterate can differ from the point, as with streaming-diloco
             self._vector.load()
@@ -197,8 +189,9 @@ class Replica:
 
     def state(self) -> dict[str, Any]:
         """Return only tensors and numbers, which torch.load accepts with weights_only=True."""
-        local = [layer.parameter.detach().clone() for layer in self._vector.layers] if self.steps > 0 else []
+        local = [real(parameter).clone() for parameter in self._vector.parameters] if self.steps > 0 else []
         state = {"round": self.round, "mask": self._selection.mask, "steps": self.steps, "local": local}
+        state["rank"] = self.node.swarm.rank
         if self.node.round == 0:  # the method has no state yet
             start = self.node._point()
             return {**state, "start": torch.tensor(start)} if local and start is not None else {}
@@ -206,5 +199,5 @@ class Replica:
         try:
             return {**state, "method": torch.frombuffer(bytearray(self.node.state()), dtype=torch.uint8)}
         except NotSupported as error:
-            _logger.warning("state_dict lacks the state of the method: %s", error)
+            logger.warning("state_dict lacks the state of the method: %s", error)
             return {}

@@ -1,8 +1,7 @@
-"""The optimizer that trains one model together with other nodes."""
+"""The optimizer for local steps and gossip."""
 
-import functools
 import sys
-from typing import Any, Callable, Literal
+from typing import Any, Callable, Literal, Sequence
 
 import torch
 
@@ -10,9 +9,13 @@ from ..errors import InvalidArgument, NotSupported
 from ..node import Report
 from ..swarm import Swarm
 from ._connection import Connection
-from ._selection import parameters_of
+from ._mistakes import OTHER_FILE, check_buffers, check_model, check_type, logger
+from ._several import Several
 
-_SCALER = "torch.amp.grad_scaler"  # a module of torch 2.3 and later
+_BIASED = (
+    "the nodes average the updates of %s, not its gradients. If their data differ, the result is biased and can be "
+    "much worse than with DDP: p2popt.torch.DataParallel has no such bias"
+)
 
 
 def _forwarded(name: str) -> property:
@@ -23,59 +26,65 @@ def _forwarded(name: str) -> property:
     )
 
 
+def _is_linear(optimizer: torch.optim.Optimizer) -> bool:
+    """Return True if the mean of the updates is the update for the mean of the gradients."""
+    return isinstance(optimizer, (torch.optim.SGD, torch.optim.ASGD))
+
+
 class Optimizer(torch.optim.Optimizer):
-    """Wraps a torch optimizer. After its steps, the nodes combine their updates by the method of the swarm.
+    """Wraps torch optimizers for local steps or gossip. The nodes combine their updates by the method of the swarm.
+
+    With different data at the nodes, the mean of the updates of Adam and similar optimizers is biased, and the
+    wrapper logs a warning. `DataParallel` averages gradients instead.
 
     The node connects at the first forward pass, so `load_state_dict` can come before. All nodes then take one model.
-    A node that joins later gets the current model. `param_groups`, `state` and hooks belong to the wrapped optimizer.
+    A node that joins later gets the current model. `param_groups`, `state`, hooks and all other public attributes
+    belong to the wrapped optimizers.
 
     Args:
-        optimizer: any torch optimizer. Its parameters that require gradients are exchanged.
+        optimizer: any torch optimizer, or a list of optimizers that step together. Their parameters that require
+            gradients are exchanged.
         model: the module of these parameters, with equal shapes at all nodes.
         swarm: the description, with the rank or the key of this node. By default, the rounds have no limit.
         every: number of steps in a round, at least 1.
         buffers: "mean" averages vectors of statistics after each round, as those of batch normalisation. Other
             buffers are copied at the start. "local" leaves all buffers to each node.
-        overlap: send the last layers during backward(), in parts of the swarm key `part`. This costs a second
-            step of the optimizer. It is switched off if the loop changes the gradients, as clipping does.
 
     Raises:
         InvalidArgument: an argument is outside its range, or the model has lazy parameters.
+        NotSupported: the model is sharded, or has replicas in other processes.
     """
 
     param_groups, state, defaults = map(_forwarded, ("param_groups", "state", "defaults"))
-    found_inf: torch.Tensor | None = None  # A loss scaler sets it and `grad_scale` during `step`.
 
     def __init__(
         self,
-        optimizer: torch.optim.Optimizer,
+        optimizer: torch.optim.Optimizer | Sequence[torch.optim.Optimizer],
         model: torch.nn.Module,
         swarm: Swarm,
         every: int = 1,
         buffers: Literal["mean", "local"] = "mean",
-        overlap: bool = True,
     ) -> None:
-        for value, kind in (optimizer, torch.optim.Optimizer), (model, torch.nn.Module), (swarm, Swarm):
-            if not isinstance(value, kind):
-                raise TypeError(f"argument of type {type(value).__name__}: expected {kind.__name__}")
+        optimizers = optimizer if isinstance(optimizer, (list, tuple)) and optimizer else [optimizer]
+        for each in optimizers:
+            check_type(each, torch.optim.Optimizer)
+        check_model(model)
+        check_type(swarm, Swarm)
+        check_buffers(buffers)
         if not isinstance(every, int) or every < 1:
             raise InvalidArgument(f"every={every!r}: expected a whole number of at least 1")
-        if buffers not in ("mean", "local"):
-            raise InvalidArgument(f"buffers={buffers!r}: expected 'mean' or 'local'")
-        if any(map(torch.nn.parameter.is_lazy, model.parameters())):
-            raise InvalidArgument("the model has lazy parameters: run one forward pass before you wrap the optimizer")
+        if len(swarm) > 1 and (biased := [type(each).__name__ for each in optimizers if not _is_linear(each)]):
+            logger.warning(_BIASED, " and ".join(biased))
         # The constructor of the base class is not called, because it would make parameter groups of its own.
         # The wrappers of Lightning inherit from this class and forward only reads. No method may set an attribute.
-        self.optimizer, self._every = optimizer, every
-        self._connection = Connection(optimizer, model, swarm.replace(rank=swarm.rank), buffers, overlap)
+        self.optimizer: Any = Several(optimizers) if len(optimizers) > 1 else optimizers[0]
+        self._every = every
+        self._connection = Connection(self.optimizer, model, swarm.replace(rank=swarm.rank), buffers)
 
     def __getattr__(self, name: str) -> Any:
-        if name == "_step_supports_amp_scaling":
-            # With this flag, a loss scaler calls `step` also after an overflow. Lightning would refuse to clip.
-            return hasattr(torch.amp, "GradScaler") and sys._getframe(1).f_globals.get("__name__") == _SCALER
-        if name.startswith("_optimizer_"):
-            return getattr(self.optimizer, name)
-        raise AttributeError(f"p2popt.torch.Optimizer has no attribute {name!r}")
+        if name.startswith("_") or name == "optimizer":
+            raise AttributeError(f"p2popt.torch.Optimizer has no attribute {name!r}")
+        return getattr(self.optimizer, name)
 
     def __getstate__(self) -> Any:
         raise TypeError("p2popt.torch.Optimizer cannot be pickled or copied: save its state_dict()")
@@ -91,17 +100,6 @@ class Optimizer(torch.optim.Optimizer):
         """
         self._connection.open()
 
-    def _scaled_step(self) -> Any:
-        """A step with an overflow changes nothing, but it counts, so that the nodes stay in the same iteration."""
-        if self.found_inf:
-            return None
-        if self.grad_scale is not None:
-            inverse = 1 / float(self.grad_scale)
-            for parameter in parameters_of(self.optimizer):
-                if parameter.grad is not None:
-                    parameter.grad.mul_(inverse)
-        return self.optimizer.step()
-
     def zero_grad(self, *arguments: Any, **keywords: Any) -> None:
         """Reset the gradients, as the wrapped optimizer does."""
         self._connection.open()
@@ -116,22 +114,10 @@ class Optimizer(torch.optim.Optimizer):
             RunEnded: the node has left, or the swarm has done its rounds or was stopped.
         """
         self._connection.open().before_step()
-        if self.found_inf is not None:
-            result = self._scaled_step()
-        elif closure is None:
-            result = self.optimizer.step()
-        else:
-            result = self.optimizer.step(functools.partial(self._evaluate, closure))
+        result = self.optimizer.step() if closure is None else self.optimizer.step(closure)
         if self._connection.open().after_step(self._every):
             self._connection.reopen()
-        self._connection.open().arm(self._every)
         return result
-
-    def _evaluate(self, closure: Callable[[], Any]) -> Any:
-        """A closure computes the gradients within the step, and may clip them."""
-        loss = closure()
-        self._connection.open().before_step()
-        return loss
 
     def add_param_group(self, param_group: dict[str, Any]) -> None:
         """Add parameters. All nodes must add, freeze or unfreeze parameters in the same round."""
@@ -147,11 +133,21 @@ class Optimizer(torch.optim.Optimizer):
         return {**connection.optimizer.state_dict(), "p2popt": own}
 
     def load_state_dict(self, state_dict: dict[str, Any]) -> None:
-        """Load a result of `state_dict`, or of a plain optimizer. Raises NotSupported after the node has connected."""
+        """Load a result of `state_dict`, or of a plain optimizer.
+
+        Raises:
+            NotSupported: the node has connected.
+            InvalidArgument: the state is from another node.
+        """
         state = dict(state_dict)
         saved = state.pop("p2popt", {})
         if saved and self._connection.replica:
             raise NotSupported("the node has connected already: load its state before the first forward pass")
+        if saved and saved["rank"] != self._connection.rank:
+            raise InvalidArgument(
+                OTHER_FILE % (self._connection.rank, saved["rank"])
+                + ": save one file at each node, or delete the key 'p2popt' from the state at all nodes"
+            )
         self.optimizer.load_state_dict(state)
         self._connection.saved = saved
 
@@ -185,3 +181,9 @@ class Optimizer(torch.optim.Optimizer):
                     replica.finish()
             finally:
                 replica.disconnect()
+
+
+# The base class would store hooks in attributes that only its constructor makes.
+for _name in dir(torch.optim.Optimizer):
+    if _name.startswith("register_"):
+        setattr(Optimizer, _name, _forwarded(_name))

@@ -1,0 +1,51 @@
+"""Checks and messages for common mistakes of a training script."""
+
+import logging
+import sys
+
+import torch
+
+from ..errors import InvalidArgument, NotSupported
+
+SAME_BATCHES = (
+    "node %d has the same gradients as other nodes, so they probably draw the same batches: "
+    "give each node its own data, or add swarm.rank to the seed of the batches"
+)
+OTHER_WEIGHTS = (
+    "node %d discards its weights, and takes the different ones of %s: "
+    "load the same weights, or set the same seed for the model, at all nodes"
+)
+OTHER_FILE = "node %d has loaded the checkpoint of node %d"
+
+logger = logging.getLogger("p2popt")
+
+
+def check_type(value: object, kind: type) -> None:
+    if not isinstance(value, kind):
+        raise TypeError(f"argument of type {type(value).__name__}: expected {kind.__name__}")
+
+
+def check_buffers(buffers: str) -> None:
+    if buffers not in ("mean", "local"):
+        raise InvalidArgument(f"buffers={buffers!r}: expected 'mean' or 'local'")
+
+
+def _is_instance(value: object, module: str, name: str) -> bool:
+    """A class whose module is not imported has no instances."""
+    return isinstance(value, getattr(sys.modules.get(module), name, ()))
+
+
+def check_model(model: torch.nn.Module) -> None:
+    """The node needs whole parameters, of which no other process has a replica."""
+    check_type(model, torch.nn.Module)
+    site = "for several devices in a site, use p2popt.torch.DataParallel(DistributedDataParallel(model), swarm)"
+    sharded = [n for n, p in model.named_parameters() if _is_instance(p, "torch.distributed.tensor", "DTensor")]
+    for name, module in model.named_modules(prefix="model"):
+        if _is_instance(module, "torch.distributed.fsdp", "FullyShardedDataParallel"):
+            sharded.append(name)
+        if isinstance(module, torch.nn.parallel.DistributedDataParallel):
+            raise NotSupported(f"{name} is a DistributedDataParallel, whose replicas would drift apart: {site}")
+    if sharded:
+        raise NotSupported(f"{sharded[0]} is sharded, but a node needs whole parameters: {site}")
+    if any(map(torch.nn.parameter.is_lazy, model.parameters())):
+        raise InvalidArgument("the model has lazy parameters: run one forward pass before you use p2popt")
