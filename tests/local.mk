@@ -79,6 +79,7 @@ once = \
 	%D%/swarm/endings.sh \
 	%D%/swarm/own_data.sh \
 	%D%/swarm/admit.sh \
+	%D%/swarm/names.sh \
 	%D%/swarm/digits.sh \
 	%D%/swarm/three_sites.sh \
 	%D%/swarm/short_form.sh \

@@ -33,6 +33,7 @@ p2popt_SOURCES = \
 	%D%/operate/probe_command.c \
 	%D%/operate/service_notify.c %D%/operate/service_notify.h \
 	%D%/operate/site_arguments.c %D%/operate/site_arguments.h \
+	%D%/operate/site_list.c %D%/operate/site_list.h \
 	%D%/operate/status_command.c \
 	%D%/operate/stop_command.c \
 	%D%/operate/status_page.c %D%/operate/status_page.h \

@@ -13,6 +13,7 @@ let run, place, layout, selected = 0;
 
 const isDown = edge => edge.state === 'absent' || edge.state === 'refused';
 const touches = edge => edge.i === selected || edge.j === selected;
+const siteName = label => label.match(/\((.*)\)$/)?.[1];
 const attacks = rank => run.about.attackers.includes(rank);
 const load = edge => isDown(edge) || !known(edge.forth) ? NaN : edge.forth + edge.back;
 const nodeRadius = () => Math.min(20, 0.28 * layout.spacing);
@@ -86,7 +87,7 @@ function drawNodes() {
 
 function rowsOf(edge) {
   const [other, ...rates] = edge.i === selected ? [edge.j, edge.forth, edge.back] : [edge.i, edge.back, edge.forth];
-  const row = element('tr', '', element('td', '', `node ${other}`),
+  const row = element('tr', '', element('td', '', run.about.labels[other]),
                       element('td', `mark ${edge.state}`, edge.state === 'gone' ? 'ended' : edge.state),
                       ...rates.map(r => element('td', '', rate(isDown(edge) ? NaN : r))));
   const reason = Object.assign(element('td', 'note', edge.why), { colSpan: 4 });
@@ -95,7 +96,7 @@ function rowsOf(edge) {
 
 function showSelection() {
   const node = run.nodes[selected];
-  const facts = [STATES[node.state], known(node.round) && `round ${count(node.round)}`, run.about.names[selected],
+  const facts = [siteName(run.about.labels[selected]), STATES[node.state], known(node.round) && `round ${count(node.round)}`, run.about.names[selected],
                  attacks(selected) && 'attacks in this test'];
 
   setText(byId('node'), facts.filter(Boolean).join(' · '));

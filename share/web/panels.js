@@ -5,6 +5,8 @@ import { byId, bytes, count, duration, element, known, percent, plural, real, se
 const LINES_MOST = 500;
 const PARTS = { gradient: 'Gradient', encoding: 'Encoding', waiting: 'Waiting' };
 
+let labels = [];
+
 const isSimulated = about => about.transport?.startsWith('sim');
 
 export function showSettings(about) {
@@ -12,7 +14,8 @@ export function showSettings(about) {
     .filter(key => about[key] && (about[key] !== 'mean' || about.attack));
   const scope = { run: 'Mean model', node: `Node ${about.rank}`, status: 'Mean of the nodes' };
 
-  setText(byId('command'), about.command === 'node' ? `node ${about.rank}` : about.command);
+  labels = about.labels;
+  setText(byId('command'), about.command === 'node' ? about.labels[about.rank] : about.command);
   setText(byId('curves-title'), scope[about.command]);
   byId('settings').replaceChildren(...keys.map(key => element('div', '', element('dt', '', key), element('dd', '', about[key]))));
 }
@@ -75,7 +78,7 @@ function addLine(log, { time, level, rank, text }) {
   }
   row.ranks.push(rank);
   row.who.title = row.ranks.join(', ');
-  setText(row.who, row.ranks.length > 1 ? plural(row.ranks.length, 'node') : rank === null ? '' : `node ${rank}`);
+  setText(row.who, row.ranks.length > 1 ? plural(row.ranks.length, 'node') : rank === null ? '' : labels[rank]);
 }
 
 // The log follows new lines unless the reader has scrolled up.

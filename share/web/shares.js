@@ -19,7 +19,7 @@ function barOf({ share, weight }, most) {
 function rowOf(site, about, most) {
   const attacks = about.attackers.includes(site.rank);
   const note = attacks ? 'attacks in this test' : site.left_out ? 'left out' : '';
-  const name = element('td', '', `node ${site.rank} `, element('span', 'note', note));
+  const name = element('td', '', `${about.labels[site.rank]} `, element('span', 'note', note));
 
   return element('tr', attacks ? 'attacker' : site.left_out ? 'warning' : 'first', name, barOf(site, most),
                  ...['weight', 'share', 'clipped', 'rejected'].map(key => element('td', '', percent(site[key]))));

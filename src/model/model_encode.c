@@ -1,6 +1,7 @@
 #include "model/model_encode.h"
 
 #include "base/json/json_values.h"
+#include "swarm/node_names.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -166,9 +167,10 @@ site_json(const p2p_training *t, const p2p_schema *schema, size_t rank)
 {
     const int listed = schema != NULL && rank < schema->site_count;
     const size_t rows = listed ? schema->site_rows[rank] : 0;
-    const char *name =
-        listed && schema->site_names != NULL ? schema->site_names[rank] : p2p_swarm_endpoint(t->swarm, rank);
+    const char *name = p2p_swarm_node_name(t->swarm, rank);
 
+    if (name == NULL)
+        name = listed && schema->site_names != NULL ? schema->site_names[rank] : p2p_swarm_endpoint(t->swarm, rank);
     return json_pack("{s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "name", json_text(name), "rows",
                      rows > 0 ? json_integer((json_int_t)rows) : json_null(), "contributed",
                      contributed_json(t, rank, NULL));
@@ -201,6 +203,13 @@ sites_json(const p2p_training *t, const p2p_schema *schema)
 }
 
 static json_t *
+warning_json(const p2p_training *t, char text[P2PI_NOTICE_MAX])
+{
+    p2pi_swarm_add_names(t->swarm, text, P2PI_NOTICE_MAX);
+    return json_text(text);
+}
+
+static json_t *
 warnings_json(const p2pi_differences *differences, const p2p_schema *schema, const p2p_training *t)
 {
     json_t *list = json_array();
@@ -208,10 +217,10 @@ warnings_json(const p2pi_differences *differences, const p2p_schema *schema, con
 
     for (size_t i = 0; differences != NULL && i < differences->count; i++)
         if (p2pi_differences_explain(differences, i, schema, text))
-            json_array_append_new(list, json_text(text));
+            json_array_append_new(list, warning_json(t, text));
     for (size_t i = 0; i < t->share_count; i++)
         if (!has_attacked(t, t->shares[i].rank) && p2p_share_warning(&t->shares[i], text, sizeof text))
-            json_array_append_new(list, json_text(text));
+            json_array_append_new(list, warning_json(t, text));
     return list;
 }
 

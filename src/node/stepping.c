@@ -5,6 +5,7 @@
 #include "base/host.h"
 #include "base/os/os_descriptor.h"
 #include "base/sized.h"
+#include "swarm/node_names.h"
 #include "transport/zmq/zmq_link.h"
 
 #include <limits.h>
@@ -86,6 +87,7 @@ report_end(p2p_node *self, p2p_event *event)
     event->end = state.end;
     event->error.status = state.status;
     snprintf(event->error.text, sizeof event->error.text, "%s", state.message);
+    p2pi_swarm_add_names(self->swarm, event->error.text, sizeof event->error.text);
     if (self->pending != 0 && self->own.problem != NULL && event->x.data != NULL && event->end != P2P_END_FAILED &&
         !(event->end == P2P_END_LEFT && p2pi_own_loop_is_partial(&self->own)))
         p2p_vec_copy(self->own.x, event->x);
@@ -123,6 +125,16 @@ advance(p2p_node *self, int max_wait, p2p_event *event)
 
 /* Run until the node needs a gradient or ends. A thread can be cancelled only between two turns. */
 static p2p_status
+fail_with_names(const p2p_node *self, p2p_status status)
+{
+    char text[1024];
+
+    snprintf(text, sizeof text, "%s", p2pi_machine_look(self->driver.machine).message);
+    p2pi_swarm_add_names(self->swarm, text, sizeof text);
+    return p2p_fail(status, "%s", text);
+}
+
+static p2p_status
 advance_for(p2p_node *self, double seconds, p2p_event *event)
 {
     P2PI_FOREGROUND(self->turns);
@@ -133,7 +145,7 @@ advance_for(p2p_node *self, double seconds, p2p_event *event)
         pthread_testcancel();
         advance(self, left < 1 ? (int)ceil(left * 1000) : INT_MAX, event);
         if (event->end == P2P_END_FAILED)
-            return p2p_fail(event->error.status, "%s", p2pi_machine_look(self->driver.machine).message);
+            return fail_with_names(self, event->error.status);
         if (event->kind == P2P_EVENT_GRADIENT || event->kind == P2P_EVENT_END)
             return P2P_OK;
     } while (is_simulated(self) ? event->kind != P2P_EVENT_WAIT

@@ -516,9 +516,11 @@ p2p_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank)
 {
     if (self == NULL || key == NULL || rank == NULL)
         return p2pi_fail_null(__func__);
-    for (*rank = 0; *rank < self->count && key[0] != '\0'; ++*rank)
-        if (strcmp(self->members[*rank].public_key, key) == 0)
+    for (size_t i = 0; i < self->count && key[0] != '\0'; i++)
+        if (strcmp(self->members[i].public_key, key) == 0) {
+            *rank = i;
             return P2P_OK;
+        }
     return p2p_fail(P2P_EREFUSED, "key %.40s: no node of the swarm description has it", key);
 }
 

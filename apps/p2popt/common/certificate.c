@@ -71,7 +71,7 @@ save(zcert_t *certificate, const p2p_identity *identity, const char *path, const
 p2p_status
 certificate_write(const char *path, const char *name, const p2p_identity *identity, int force)
 {
-    char secret[PATH_SIZE];
+    char secret[PATH_SIZE], signing_key[41];
     uint8_t public_key[32], secret_key[32];
     zcert_t *certificate;
     p2p_status st;
@@ -79,7 +79,7 @@ certificate_write(const char *path, const char *name, const p2p_identity *identi
     if (strlen(path) > PATH_SIZE - 16)
         return p2p_fail(P2P_EIO, "%.60s...: the name is too long", path);
     snprintf(secret, sizeof secret, "%s_secret", path);
-    if ((st = claim(path, force)) != P2P_OK)
+    if ((st = p2p_identity_signing_key(identity, signing_key)) != P2P_OK || (st = claim(path, force)) != P2P_OK)
         return st;
     if ((st = claim(secret, force)) != P2P_OK) {
         unlink(path);
@@ -90,6 +90,7 @@ certificate_write(const char *path, const char *name, const p2p_identity *identi
     zmq_z85_decode(secret_key, identity->secret_key);
     certificate = zcert_new_from(public_key, secret_key);
     zcert_set_meta(certificate, "name", "%s", name);
+    zcert_set_meta(certificate, "signing-key", "%s", signing_key);
     st = save(certificate, identity, path, secret);
     sodium_memzero(secret_key, sizeof secret_key);
     sodium_memzero((void *)zcert_secret_key(certificate), sizeof secret_key);

@@ -11,7 +11,7 @@ p2p_status certificate_new(p2p_identity *identity);
  * Write both files of a key pair; each appears whole or not at all.
  *
  * @param path  of the public file.
- * @param name  goes into the certificate as its metadata "name".
+ * @param name  goes into the certificate as its metadata "name", beside the public "signing-key".
  * @param force replace files that exist; otherwise they are an error.
  * @return P2P_OK; P2P_EIO (the message names the file).
  */

@@ -23,7 +23,7 @@ run(int argc, char **argv)
         return command_usage_error(self, "expected an ENDPOINT for each node to update, found none");
     request = json_pack("{s:s}", "ask", "admit");
     for (int i = optind; i < argc && (st = control_socket_ask(argv[i], request, &answer)) == P2P_OK; i++) {
-        printf("%s: %lld of %lld nodes have a key\n", argv[i], count(answer, "members"), count(answer, "places"));
+        printf("%s: %lld of %lld nodes have a key\n", argv[i], count(answer, "members"), count(answer, "nodes"));
         json_decref(answer);
     }
     json_decref(request);

@@ -60,7 +60,7 @@ admit(const control_socket *self)
 {
     p2p_swarm *swarm;
     p2p_status st = p2p_swarm_read(&swarm, self->subject.description);
-    json_int_t keys = 0, places;
+    json_int_t keys = 0, nodes;
 
     if (st == P2P_OK)
         st = p2p_node_admit(self->subject.node, swarm);
@@ -68,11 +68,11 @@ admit(const control_socket *self)
         p2p_swarm_destroy(&swarm);
         return json_pack("{s:s}", "error", p2p_last_error());
     }
-    places = (json_int_t)p2p_swarm_size(swarm);
+    nodes = (json_int_t)p2p_swarm_size(swarm);
     for (size_t i = 0; i < p2p_swarm_size(swarm); i++)
         keys += p2p_swarm_public_key(swarm, i) != NULL;
     p2p_swarm_destroy(&swarm);
-    return json_pack("{s:I, s:I}", "members", keys, "places", places);
+    return json_pack("{s:I, s:I}", "members", keys, "nodes", nodes);
 }
 
 static json_t *
@@ -88,7 +88,7 @@ respond(const control_socket *self, const json_t *request)
     const char *what = json_string_value(json_object_get(request, "ask"));
 
     if (what != NULL && strcmp(what, "status") == 0)
-        return node_health_json(self->subject.node);
+        return node_health_json(self->subject.node, self->subject.swarm);
     if (what != NULL && strcmp(what, "admit") == 0)
         return admit(self);
     if (what != NULL && strcmp(what, "stop") == 0)

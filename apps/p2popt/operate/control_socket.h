@@ -13,6 +13,7 @@ typedef struct control_socket control_socket;
 /** The node behind a socket. Everything is borrowed. */
 typedef struct {
     p2p_node *node;
+    const p2p_swarm *swarm;
     size_t rank;
     const char *description; /* the file of the swarm description, for "admit" */
     int robust;              /* 1: the aggregator tolerates Byzantine nodes, so "stop" ends only this node */

@@ -11,6 +11,7 @@
 #include "common/tuned_swarm.h"
 #include "graph/topology_attackers.h"
 #include "operate/host_list.h"
+#include "operate/site_list.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -19,12 +20,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { OPTION_NODES = 256, OPTION_OUTPUT, OPTION_HOST, OPTION_PLACEMENT, OPTION_PORT_BASE, OPTION_TUNED };
+enum {
+    OPTION_NODES = 256,
+    OPTION_OUTPUT,
+    OPTION_HOST,
+    OPTION_PLACEMENT,
+    OPTION_PORT_BASE,
+    OPTION_TUNED,
+    OPTION_SITE
+};
 enum { MAX_NODES = 65535, PATH_SIZE = 4096 };
 
 typedef struct {
     size_t nodes;
     host_list hosts;
+    site_list sites; /* none: this command makes the key pairs */
     const char *output;
     int has_problem; /* --problem or --data is given */
     short_form table;
@@ -56,6 +66,12 @@ secured(const p2p_swarm *swarm)
     return strcmp(p2p_swarm_get(swarm, "security"), "curve") == 0;
 }
 
+static int
+makes_keys(const init_request *p, const p2p_swarm *swarm)
+{
+    return secured(swarm) && p->sites.count == 0;
+}
+
 static p2p_status
 add_nodes(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
@@ -71,6 +87,17 @@ add_nodes(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
         st = p2p_swarm_add_identity(swarm, endpoint, secured(swarm) ? &identities[rank] : NULL);
     }
     return st;
+}
+
+/* The sites keep their secret keys, so the nodes are checked with other keys. */
+static p2p_status
+add_sites(const init_request *p, const p2p_swarm *checked, p2p_swarm **out)
+{
+    p2p_status st = p2p_swarm_copy_settings(out, checked);
+
+    for (size_t rank = 0; rank < p->sites.count && st == P2P_OK; rank++)
+        st = site_list_enter(&p->sites, *out, p2p_swarm_endpoint(checked, rank));
+    return st == P2P_OK ? p2p_swarm_topology(*out, &(const p2p_topology *){ NULL }) : st;
 }
 
 static p2p_status
@@ -128,12 +155,10 @@ warn_of_topology(const p2p_swarm *swarm, const p2p_topology *topology)
                 p2p_swarm_get(swarm, "topology"), f, p2p_last_error());
 }
 
-/* The description is checked as a whole before anything is written, and written last. */
 static p2p_status
-write_all(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
+check_all(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     const p2p_topology *topology;
-    char path[PATH_SIZE];
     p2p_status st;
 
     if ((st = add_nodes(p, swarm, identities)) != P2P_OK || (st = p2p_swarm_topology(swarm, &topology)) != P2P_OK ||
@@ -142,14 +167,24 @@ write_all(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
     warn_of_topology(swarm, topology);
     host_list_warn_of_nat(swarm, topology);
     swarm_part_notice(topology);
+    return P2P_OK;
+}
+
+/* The description is written last. */
+static p2p_status
+write_all(const init_request *p, const p2p_swarm *swarm, const p2p_identity *identities)
+{
+    char path[PATH_SIZE];
+    p2p_status st;
+
     if ((st = output_folder(p->output)) != P2P_OK)
         return st;
     snprintf(path, sizeof path, "%s/swarm.yaml", p->output);
     if (!command_is_forced() && access(path, F_OK) == 0)
         return p2p_fail(P2P_EIO, "%s: %s; --force replaces it", path, strerror(EEXIST));
-    if (secured(swarm) && (st = write_certificates(p, identities)) != P2P_OK)
+    if (makes_keys(p, swarm) && (st = write_certificates(p, identities)) != P2P_OK)
         return st;
-    if ((st = p2p_swarm_write(swarm, path)) != P2P_OK && secured(swarm) && !command_is_forced())
+    if ((st = p2p_swarm_write(swarm, path)) != P2P_OK && makes_keys(p, swarm) && !command_is_forced())
         remove_certificates(p, p->nodes);
     return st;
 }
@@ -181,17 +216,32 @@ is_behind_nat(const p2p_swarm *swarm, size_t rank)
     return host_list_is_outbound(p2p_swarm_endpoint(swarm, rank));
 }
 
+/* A site has its secret file beside its public file. */
+static void
+print_certificate(const init_request *p, size_t rank, FILE *out)
+{
+    const char *file = p->sites.count > 0 ? p->sites.of[rank].file : NULL;
+
+    if (p->sites.count == 0)
+        fprintf(out, " --certificate %s/node-%zu.cert_secret", p->output, rank);
+    else if (file == NULL)
+        fputs(" --certificate FILE", out);
+    else
+        fprintf(out, " --certificate %s_secret", strrchr(file, '/') != NULL ? strrchr(file, '/') + 1 : file);
+}
+
 static void
 print_stop_hint(const init_request *p, const p2p_swarm *swarm)
 {
     fflush(stdout);
     fputs("p2popt init: to end the run early: p2popt stop ", stderr);
     if (is_behind_nat(swarm, 0))
-        fputs("node-0.control\n", stderr);
-    else if (secured(swarm))
-        fprintf(stderr, "--swarm %s/swarm.yaml --certificate %s/node-0.cert_secret\n", p->output, p->output);
+        fputs("node-0.control", stderr);
     else
-        fprintf(stderr, "--swarm %s/swarm.yaml\n", p->output);
+        fprintf(stderr, "--swarm %s/swarm.yaml", p->output);
+    if (!is_behind_nat(swarm, 0) && secured(swarm))
+        print_certificate(p, 0, stderr);
+    fputc('\n', stderr);
 }
 
 static void
@@ -204,14 +254,18 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
         fputs("p2popt init: without --problem or --data, only programs with their own problem can run this swarm\n",
               stderr);
     for (size_t rank = 0; rank < p->nodes && p->has_problem; rank++) {
-        printf("p2popt node --swarm %s/swarm.yaml --rank %zu", p->output, rank);
+        const char *name = p2p_swarm_node_name(swarm, rank);
+
+        printf("p2popt node --swarm %s/swarm.yaml", p->output);
         if (secured(swarm))
-            printf(" --certificate %s/node-%zu.cert_secret", p->output, rank);
+            print_certificate(p, rank, stdout);
+        else
+            printf(" --rank %zu", rank);
         if (strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) == 0)
             fputs(" --output .", stdout);
         if (is_behind_nat(swarm, rank))
             printf(" --control node-%zu.control", rank);
-        printf("    # %s\n", p2p_swarm_endpoint(swarm, rank));
+        printf("    # %s%s%s\n", name != NULL ? name : "", name != NULL ? ", " : "", p2p_swarm_endpoint(swarm, rank));
     }
     if (p->has_problem)
         print_stop_hint(p, swarm);
@@ -221,7 +275,8 @@ static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     LABEL_OPTION,
     PROBLEM_KEYS,
-    { "nodes", OPTION_NODES, "N", "number of nodes (required)" },
+    { "nodes", OPTION_NODES, "N", "number of nodes (required without --site)" },
+    { "site", OPTION_SITE, "[NAME=]FILE", "public file or key from p2popt keygen, once for each site [new keys]" },
     { "output", OPTION_OUTPUT, "DIR", "folder for the files (required; created if necessary)" },
     { "host", OPTION_HOST, "HOST", "name, address, nat or relay://HOST:PORT; repeat it or use commas [127.0.0.1]" },
     METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
@@ -239,6 +294,11 @@ static void
 check_idle_options(const init_request *p, const p2p_swarm *swarm)
 {
     swarm_arguments_check(&self, swarm);
+    if (p->sites.count > 0 && p->sites.count != p->nodes)
+        exit(command_usage_error(&self, "--nodes %zu: expected %zu, the number of --site options", p->nodes,
+                                 p->sites.count));
+    if (p->sites.count > 0 && !secured(swarm))
+        exit(command_usage_error(&self, "--site with security %s: expected curve", p2p_swarm_get(swarm, "security")));
     if (p->hosts.count > p->nodes)
         exit(command_usage_error(&self, "--host names %zu hosts: expected at most %zu, one for each node",
                                  p->hosts.count, p->nodes));
@@ -248,8 +308,9 @@ check_idle_options(const init_request *p, const p2p_swarm *swarm)
         exit(command_usage_error(&self, "--shard %s: needs --data", p2p_swarm_get(swarm, "shard")));
 }
 
-static void
-read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
+/* Returns the argument of --tuned, or NULL. */
+static const char *
+read_options(init_request *p, p2p_swarm *swarm, int argc, char **argv)
 {
     const char *tuned_file = NULL;
     int opt;
@@ -270,6 +331,10 @@ read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
             if (host_list_add(&p->hosts, optarg) != P2P_OK)
                 exit(command_usage_error(&self, "--host \"%s\": %s", optarg, p2p_last_error()));
             break;
+        case OPTION_SITE:
+            if (site_list_add(&p->sites, optarg) != P2P_OK)
+                exit(command_usage_error(&self, "--site \"%s\": %s", optarg, p2p_last_error()));
+            break;
         case OPTION_PLACEMENT:
             if (!(p->hosts.blocks = strcmp(optarg, "blocks") == 0) && strcmp(optarg, "turns") != 0)
                 exit(command_unknown_word(&self, "--placement ", optarg, "turns or blocks"));
@@ -288,6 +353,16 @@ read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
                 strcmp(swarm_arguments_key(opt), "problem") == 0 || strcmp(swarm_arguments_key(opt), "data") == 0;
             swarm_arguments_take(&self, swarm, opt, optarg);
         }
+    if (p->nodes == 0)
+        p->nodes = p->sites.count;
+    return tuned_file;
+}
+
+static void
+read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
+{
+    const char *tuned_file = read_options(p, swarm, argc, argv);
+
     tuned_swarm_take(&self, tuned_file, swarm, &p->nodes, &p->choice);
     if (p->nodes == 0)
         exit(command_usage_error(&self, "--nodes is missing"));
@@ -298,6 +373,22 @@ read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
         host_list_add(&p->hosts, "127.0.0.1");
     p->has_problem |= short_form_take(&self, &p->table, argc, argv, swarm, NULL);
     check_idle_options(p, swarm);
+}
+
+static p2p_status
+prepare(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
+{
+    p2p_swarm *of_sites = NULL;
+    p2p_status st = method_choice_apply(&p->choice, swarm, p->nodes, NULL);
+
+    if (st == P2P_OK && (st = check_all(p, swarm, identities)) == P2P_OK && p->sites.count > 0) {
+        st = add_sites(p, swarm, &of_sites);
+        swarm = of_sites;
+    }
+    if (st == P2P_OK && (st = write_all(p, swarm, identities)) == P2P_OK)
+        print_hints(p, swarm);
+    p2p_swarm_destroy(&of_sites);
+    return st;
 }
 
 static int
@@ -316,12 +407,12 @@ run(int argc, char **argv)
     identities = calloc(p.nodes, sizeof *identities);
     if (identities == NULL)
         st = p2p_fail(P2P_ENOMEM, "no memory for %zu key pairs", p.nodes);
-    else if ((st = method_choice_apply(&p.choice, swarm, p.nodes, NULL)) == P2P_OK &&
-             (st = write_all(&p, swarm, identities)) == P2P_OK)
-        print_hints(&p, swarm);
+    else
+        st = prepare(&p, swarm, identities);
     for (size_t rank = 0; identities != NULL && rank < p.nodes; rank++)
         p2p_identity_clear(&identities[rank]);
     free(identities);
+    site_list_clear(&p.sites);
     p2p_swarm_destroy(&swarm);
     return st == P2P_OK ? command_flush(&self) : command_failure(&self, st);
 }

@@ -71,7 +71,7 @@ run(int argc, char **argv)
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "name", OPTION_META_NAME, "TEXT", "the certificate's name [FILE without its folder]" },
+    { "name", OPTION_META_NAME, "TEXT", "name of the site, for p2popt init --site [FILE without its folder]" },
     { "rotate", OPTION_ROTATE, NULL, "replace the key pair that exists and keep it as FILE.old" },
     { "signing", OPTION_SIGNING, NULL, "only print the public signing key of FILE" },
     { "force", OPTION_FORCE, NULL, "replace files that exist" },

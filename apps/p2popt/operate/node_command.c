@@ -218,17 +218,18 @@ on_log(void *user, int level, size_t rank, const char *line)
     if (run->request.report_fd >= 0)
         report_pipe_log(run->request.report_fd, level, line);
     else
-        fprintf(stderr, "%snode %zu: %s: %s\n", log_file_time(time), rank, log_level_name(level), line);
+        fprintf(stderr, "%s%s: %s: %s\n", log_file_time(time), p2p_swarm_label(run->swarm, rank).s,
+                log_level_name(level), line);
 }
 
 /* For p2popt status at another machine. */
 static char *
 on_ask(void *user)
 {
-    json_t *health = node_health_json(running);
+    const node_run *run = user;
+    json_t *health = node_health_json(running, run->swarm);
     char *text = json_dumps(health, JSON_COMPACT);
 
-    (void)user;
     json_decref(health);
     return text;
 }
@@ -281,7 +282,7 @@ report_early_end(const node_run *run)
 static p2p_status
 open_services(node_run *run, p2p_node *node)
 {
-    const controlled_node subject = { node, run->request.rank, run->request.description,
+    const controlled_node subject = { node, run->swarm, run->request.rank, run->request.description,
                                       p2p_swarm_tolerated(run->swarm) > 0 };
     char where[96], line[160];
     p2p_status st = P2P_OK;
@@ -320,11 +321,29 @@ open_swarm(node_run *run)
     return failed_sites_open(&run->failed, p2p_swarm_size(run->swarm));
 }
 
+/* The key determines the rank. The library checks a rank that is given too. */
+static p2p_status
+find_place(node_run *run, p2p_node_config *config, p2p_identity *identity)
+{
+    node_request *request = &run->request;
+    p2p_status st = request->certificate != NULL ? certificate_read(request->certificate, identity) : P2P_OK;
+
+    if (st == P2P_OK && request->certificate != NULL)
+        config->identity = identity;
+    if (st == P2P_OK && request->rank == NO_RANK &&
+        p2p_swarm_rank_of(run->swarm, identity->public_key, &request->rank) != P2P_OK)
+        st = p2p_fail(P2P_EREFUSED, "%s: no node of %s has its key %s", request->certificate, request->description,
+                      identity->public_key);
+    node_request_place_attack(request);
+    config->rank = request->rank;
+    config->byzantine = request->byzantine;
+    return st;
+}
+
 static p2p_status
 run_node(node_run *run)
 {
     p2p_node_config config = { .size = sizeof config,
-                               .rank = run->request.rank,
                                .listen = run->request.listen,
                                .listen_fd = run->request.listen_fd,
                                .report_every = run->request.report_every,
@@ -334,7 +353,6 @@ run_node(node_run *run)
                                .on_round = on_round,
                                .on_health = on_health,
                                .user = run,
-                               .byzantine = run->request.byzantine,
                                .values = run->request.report_fd < 0 };
     p2p_identity identity;
     p2p_node *node = NULL;
@@ -344,8 +362,7 @@ run_node(node_run *run)
         return st;
     config.swarm = run->swarm;
     run->missed = node_has_tolerance(run->swarm);
-    if (run->request.certificate != NULL && (st = certificate_read(run->request.certificate, &identity)) == P2P_OK)
-        config.identity = &identity;
+    st = find_place(run, &config, &identity);
     saving_prepare(&run->request.saving, &config);
     site_prepare(&run->request.site, run->request.output, &config);
     reading = run;
@@ -417,7 +434,8 @@ conclude(node_run *run, p2p_status st)
                                     .attack = run->request.byzantine,
                                     .of = run->last.shares,
                                     .count = run->last.share_count,
-                                    .observer = &rank };
+                                    .observer = &rank,
+                                    .swarm = run->swarm };
     node_model_choose(&outcome, &run->model);
     written = write_results(run, &outcome);
     failure = failure != EXIT_OK ? failure : written;
@@ -496,12 +514,12 @@ run(int argc, char **argv)
 const command node_command = {
     .name = "node",
     .summary = "Run one node of a swarm",
-    .usage = "--swarm FILE --rank I [OPTION]...",
+    .usage = "--swarm FILE --certificate FILE [OPTION]...",
     .options = node_options,
     .run = run,
     .examples = { { "Run node 0 of a swarm that p2popt init has prepared",
-                    "p2popt node --swarm swarm.yaml --rank 0 --certificate node-0.cert_secret" },
+                    "p2popt node --swarm swarm.yaml --certificate node-0.cert_secret" },
                   { "Also keep the model, and continue after a restart",
-                    "p2popt node --swarm swarm.yaml --rank 0 --certificate node-0.cert_secret --output result "
+                    "p2popt node --swarm swarm.yaml --certificate node-0.cert_secret --output result "
                     "--checkpoint saved --resume-if-any" } },
 };

@@ -38,8 +38,15 @@ add_share(json_t *object, const p2p_share *use)
         json_add_share(object, use);
 }
 
+static void
+add_name(json_t *object, const p2p_swarm *swarm, size_t rank)
+{
+    if (p2p_swarm_node_name(swarm, rank) != NULL)
+        json_object_set_new(object, "name", json_text(p2p_swarm_node_name(swarm, rank)));
+}
+
 static json_t *
-neighbour_json(const p2p_neighbour *n)
+neighbour_json(const p2p_neighbour *n, const p2p_swarm *swarm)
 {
     json_t *object =
         json_pack("{s:I, s:s, s:I, s:o, s:o, s:I, s:I, s:o, s:o, s:I, s:I, s:o}", "rank", (json_int_t)n->rank,
@@ -49,19 +56,20 @@ neighbour_json(const p2p_neighbour *n)
                   "bits_per_second_in", json_number(n->rate_in), "resyncs", (json_int_t)n->resyncs, "bad_messages",
                   (json_int_t)n->bad, "deadline", json_number(n->deadline));
 
+    add_name(object, swarm, n->rank);
     add_share(object, &n->use);
     return object;
 }
 
 json_t *
-node_health_json(p2p_node *node)
+node_health_json(p2p_node *node, const p2p_swarm *swarm)
 {
     json_t *list = json_array(), *object;
     p2p_health h;
     p2p_neighbour *neighbours = ask(node, &h);
 
     for (size_t i = 0; neighbours != NULL && i < h.neighbours; i++)
-        json_array_append_new(list, neighbour_json(&neighbours[i]));
+        json_array_append_new(list, neighbour_json(&neighbours[i], swarm));
     free(neighbours);
     object = json_pack(
         "{s:I, s:s, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}",
@@ -73,6 +81,7 @@ node_health_json(p2p_node *node)
         "bytes_in", (json_int_t)h.bytes_in, "refusals", (json_int_t)h.refusals, "bad_messages", (json_int_t)h.bad,
         "resyncs", (json_int_t)h.resyncs, "resident_bytes", (json_int_t)p2pi_os_resident_bytes(), "neighbours", list);
     json_add_quality(object, h.accuracy, h.validation_value, h.validation_accuracy);
+    add_name(object, swarm, h.rank);
     add_share(object, &h.use);
     return object;
 }

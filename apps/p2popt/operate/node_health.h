@@ -6,7 +6,7 @@
 #include <p2popt.h>
 
 /** The object that `p2popt status --json` prints; NULL without memory. */
-json_t *node_health_json(p2p_node *node);
+json_t *node_health_json(p2p_node *node, const p2p_swarm *swarm);
 
 /**
  * Read the members of such an object that the web page uses. The text comes from another machine, and is not trusted.

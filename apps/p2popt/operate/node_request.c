@@ -32,7 +32,7 @@ enum {
 const command_option node_options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "swarm", OPTION_SWARM, "FILE", "the swarm description (required)" },
-    { "rank", OPTION_RANK, "I", "rank of this node, from 0 (required)" },
+    { "rank", OPTION_RANK, "I", "rank of this node, from 0 [the node that has the key of --certificate]" },
     { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
     { "output", OPTION_OUTPUT, "DIR", "folder for model.json, node-I.npy and node-I.jsonl" },
     FORCE_OPTION,
@@ -150,8 +150,13 @@ node_request_read(node_request *self, const command *cmd, web_page *page, int ar
         exit(command_usage_error(cmd, "--swarm is missing"));
     if (self->report_health && self->report_fd < 0)
         exit(command_usage_error(cmd, "--report-health: needs --report-fd"));
-    if (self->rank == NO_RANK)
-        exit(command_usage_error(cmd, "--rank is missing"));
+    if (self->rank == NO_RANK && self->certificate == NULL)
+        exit(command_usage_error(cmd, "--certificate is missing; a swarm without keys needs --rank instead"));
+}
+
+void
+node_request_place_attack(node_request *self)
+{
     if (self->byzantine != NULL && strchr(self->byzantine, '@') == NULL && strlen(self->byzantine) < P2P_TEXT_MAX) {
         snprintf(self->attack, sizeof self->attack, "%s@%zu", self->byzantine, self->rank);
         self->byzantine = self->attack;

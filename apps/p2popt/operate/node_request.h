@@ -27,5 +27,7 @@ extern const command_option node_options[];
 
 /** The page gets --web. A usage error ends the process. */
 void node_request_read(node_request *self, const command *cmd, web_page *page, int argc, char **argv);
+/** Let an attack without nodes name this node. The rank must be known. */
+void node_request_place_attack(node_request *self);
 
 #endif

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { OPTION_JSON = 256, OPTION_SWARM, OPTION_CERTIFICATE, OPTION_WEB, PATIENCE = 10 /* seconds */ };
 
@@ -32,10 +33,21 @@ text(const json_t *object, const char *key)
     return value ? value : "";
 }
 
-static void
-print_neighbour(const json_t *n)
+/* "2 (bonn)", or "2". */
+static p2p_node_label
+label(const json_t *node)
 {
-    printf("%-9.0f %-10s %10.0f %8s %11s %11s %7.0f  %s\n", number(n, "rank"), text(n, "state"),
+    const char *name = text(node, "name");
+    p2p_node_label out;
+
+    snprintf(out.s, sizeof out.s, *name != '\0' ? "%.0f (%s)" : "%.0f%s", number(node, "rank"), name);
+    return out;
+}
+
+static void
+print_neighbour(const json_t *n, int width)
+{
+    printf("%-*s %-10s %10.0f %8s %11s %11s %7.0f  %s\n", width, label(n).s, text(n, "state"),
            number(n, "since_round"), p2p_quantity_format(P2P_TIME, number(n, "seconds")).s,
            p2p_quantity_format(P2P_RATE, number(n, "bits_per_second_out") / 8).s,
            p2p_quantity_format(P2P_RATE, number(n, "bits_per_second_in") / 8).s, number(n, "resyncs"),
@@ -74,20 +86,21 @@ static void
 print_table(const json_t *status)
 {
     const double seconds = number(status, "seconds"), share = seconds > 0 ? 100 / seconds : 0;
-    const json_t *neighbour;
-    size_t i;
+    const json_t *neighbours = json_object_get(status, "neighbours");
+    size_t width = strlen("neighbour");
 
+    for (size_t i = 0; i < json_array_size(neighbours); i++)
+        width = MAX(width, strlen(label(json_array_get(neighbours, i)).s));
     terminal_line(
-        stdout,
-        "node %.0f: %s, round %.0f, %s: %.0f %% computing, %.0f %% encoding, %.0f %% decoding, %.0f %% waiting",
-        number(status, "rank"), text(status, "state"), number(status, "round"),
-        p2p_quantity_format(P2P_TIME, seconds).s, share * number(status, "compute_seconds"),
-        share * number(status, "encode_seconds"), share * number(status, "decode_seconds"),
-        share * number(status, "wait_seconds"));
+        stdout, "node %s: %s, round %.0f, %s: %.0f %% computing, %.0f %% encoding, %.0f %% decoding, %.0f %% waiting",
+        label(status).s, text(status, "state"), number(status, "round"), p2p_quantity_format(P2P_TIME, seconds).s,
+        share * number(status, "compute_seconds"), share * number(status, "encode_seconds"),
+        share * number(status, "decode_seconds"), share * number(status, "wait_seconds"));
     print_iterate(status);
-    printf("%-9s %-10s %10s %8s %11s %11s %7s  %s\n", "neighbour", "state", "from round", "for", "out", "in",
-           "resyncs", "why");
-    json_array_foreach(json_object_get(status, "neighbours"), i, neighbour) print_neighbour(neighbour);
+    printf("%-*s %-10s %10s %8s %11s %11s %7s  %s\n", (int)width, "neighbour", "state", "from round", "for", "out",
+           "in", "resyncs", "why");
+    for (size_t i = 0; i < json_array_size(neighbours); i++)
+        print_neighbour(json_array_get(neighbours, i), (int)width);
 }
 
 /* At this machine, by the node's --control. */

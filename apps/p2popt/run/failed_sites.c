@@ -100,7 +100,7 @@ failed_sites_is_unconfirmed(const failed_sites *self, size_t rank)
 static void
 print_site(const char *before, const p2p_swarm *swarm, size_t rank, FILE *out)
 {
-    fprintf(out, "%s node %zu", before, rank);
+    fprintf(out, "%s %s", before, p2p_swarm_label(swarm, rank).s);
     if (p2p_swarm_endpoint(swarm, rank) != NULL)
         fprintf(out, " at %s", p2p_swarm_endpoint(swarm, rank));
 }

@@ -50,7 +50,9 @@ print_table(const site_shares *self, FILE *out)
         fprintf(out, "%6u %7.1f %% %7.1f %% %7.1f %% %7.1f %%", (unsigned)s->rank, 100 * s->use.weight,
                 100 * s->use.share, 100 * s->use.clipped, 100 * s->use.rejected);
         snprintf(rank, sizeof rank, "%u", (unsigned)s->rank);
-        if (self->names != NULL && strcmp(self->names[s->rank], rank) != 0)
+        if (p2p_swarm_node_name(self->swarm, s->rank) != NULL)
+            fprintf(out, "  %s", p2p_swarm_node_name(self->swarm, s->rank));
+        else if (self->names != NULL && strcmp(self->names[s->rank], rank) != 0)
             fprintf(out, "  %s", self->names[s->rank]);
         fputc('\n', out);
     }

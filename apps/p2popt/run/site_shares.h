@@ -14,6 +14,7 @@ typedef struct {
     const uint32_t *observer;       /* the single node that has seen them; NULL: they are joined from all nodes */
     const unsigned char *attackers; /* a flag for each node, which then gets no warning; may be NULL */
     const char *const *names;       /* of all sites; may be NULL */
+    const p2p_swarm *swarm;         /* the names of its nodes have precedence; may be NULL */
 } site_shares;
 
 /** Print the aggregator and the attack, and a table of the shares. The mean without an attack prints nothing. */

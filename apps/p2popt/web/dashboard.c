@@ -41,14 +41,25 @@ names_of(const dashboard_subject *s, const p2p_topology *topology)
 }
 
 static json_t *
+labels_of(const dashboard_subject *s, const p2p_topology *topology)
+{
+    json_t *labels = json_array();
+
+    for (size_t i = 0; i < p2p_topology_size(topology); i++)
+        json_array_append_new(labels, json_text(p2p_swarm_label(s->swarm, i).s));
+    return labels;
+}
+
+static json_t *
 describe(const dashboard_subject *s, const p2p_topology *topology)
 {
     static const char *const keys[] = { "name", "method", "compressor", "topology",  "problem",
                                         "data", "rounds", "tolerance",  "aggregator" };
-    json_t *about = json_pack("{s:s, s:o, s:o, s:b, s:I, s:o}", "command", s->command, "rank",
-                              s->rank == NO_RANK ? json_null() : json_integer((json_int_t)s->rank), "transport",
-                              json_text(s->transport), "game", s->game, "tolerated",
-                              (json_int_t)p2p_swarm_tolerated(s->swarm), "names", names_of(s, topology));
+    json_t *about =
+        json_pack("{s:s, s:o, s:o, s:b, s:I, s:o, s:o}", "command", s->command, "rank",
+                  s->rank == NO_RANK ? json_null() : json_integer((json_int_t)s->rank), "transport",
+                  json_text(s->transport), "game", s->game, "tolerated", (json_int_t)p2p_swarm_tolerated(s->swarm),
+                  "names", names_of(s, topology), "labels", labels_of(s, topology));
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         json_object_set_new(about, keys[i], json_text(p2p_swarm_get(s->swarm, keys[i])));

@@ -1,6 +1,7 @@
 #include "node/core/node_state.h"
 
 #include "base/decimal.h"
+#include "swarm/node_names.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -41,6 +42,7 @@ p2pi_node_log(const p2pi_node_state *node, int level, const char *format, ...)
     va_start(args, format);
     p2pi_vprint(line, sizeof line, format, args);
     va_end(args);
+    p2pi_swarm_add_names(node->swarm, line, sizeof line);
     node->on_log(node->user, level, node->rank, line);
 }
 

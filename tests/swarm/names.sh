@@ -1,0 +1,72 @@
+#!/bin/sh
+# Sites make their own keys. They have names, and their nodes find their ranks from the keys.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+for site in ulm bonn hof; do
+    mkdir $site && "$P2POPT" keygen $site/$site.cert >$site.key || exit 99
+done
+# describe OPTION...: the three ways to give a site.
+describe() {
+    "$P2POPT" init --site ulm/ulm.cert --site Köln=bonn/bonn.cert --site "hof=$(cat hof.key)" --output s --force \
+        --data sample:heart --problem logistic:lambda=0.1 --topology complete --method cold "$@" >hints &&
+        sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
+}
+node() {
+    site=$1
+    shift
+    "$P2POPT" node --swarm swarm.yaml --certificate $site/$site.cert --output $site "$@" >$site.out 2>$site.err &
+    pid=$!
+    started="$started $pid"
+}
+
+only_public() {
+    describe --tolerance 1e-8 && is "$(ls s)" swarm.yaml files && is "$(grep -c signing-key: swarm.yaml)" 2 "signing keys" &&
+        said swarm.yaml "$("$P2POPT" keygen --signing bonn/bonn.cert)" &&
+        said hints "p2popt node --swarm s/swarm.yaml --certificate bonn.cert_secret    # Köln, tcp://127.0.0.1:5601"
+}
+check "init takes the public keys of the sites, and writes no secret" only_public
+
+same_model() {
+    for site in hof ulm bonn; do node $site; done
+    for pid in $started; do
+        ends $pid 60
+        is "$status" 0 status || { cat ./*.err; return 1; }
+    done
+    test -f hof/node-2.npy && cmp ulm/model.json bonn/model.json && cmp ulm/model.json hof/model.json &&
+        said ulm/model.json '"ulm"' '"Köln"' '"hof"' && said bonn.err "node 1 (Köln): notice:"
+}
+check "nodes find their ranks, and all write the same model with the names" same_model
+
+table() { "$P2POPT" status control | tr -s ' ' >table && grep -q "$1" table; }
+named_failure() {
+    describe --rounds 4000000000 --report-every 0 --round-timeout 2 || return 1
+    node ulm --control control
+    first=$pid
+    node bonn
+    node hof
+    wait_for 60 table "^node 0 (ulm): running" && wait_for 60 table "^2 (hof) live" && kill -TERM $pid &&
+        wait_for 60 grep -q "node 2 (hof) is .* from round" ulm.err && "$P2POPT" stop control || { cat table ulm.err; return 1; }
+    ends $first 60
+    said ulm.out "failed sites: node 2 (hof) at" && wait_for 60 grep -q "node 0 (ulm) has asked the swarm to stop" bonn.err
+}
+check "status, logs and the summary name the other sites" named_failure
+
+# refuses STATUS TEXT ARGUMENT...
+refuses() {
+    wanted=$1 text=$2
+    shift 2
+    "$P2POPT" "$@" 2>err
+    is $? "$wanted" status && said err "$text"
+}
+mistakes() {
+    "$P2POPT" keygen other.cert >/dev/null &&
+        refuses 1 "other.cert: no node of swarm.yaml has its key" node --swarm swarm.yaml --certificate other.cert &&
+        refuses 2 "it has a secret key" init --output t --site other.cert_secret &&
+        refuses 2 "it has no public key" init --output t --site ulm.key &&
+        refuses 2 "expected a readable file" init --output t --site absent.cert &&
+        refuses 2 "an earlier site has the same name" init --output t --site other.cert --site other=ulm/ulm.cert &&
+        refuses 2 "already belongs to node 0" init --output t --site other.cert --site again=other.cert &&
+        refuses 2 "expected 1, the number of --site options" init --output t --site other.cert --nodes 2 && test ! -e t
+}
+check "wrong keys give one clear line" mistakes
+plan
