@@ -14,7 +14,6 @@ p2pi_layout_destroy(p2pi_layout **self)
     if (*self == NULL)
         return;
     p2p_topology_destroy(&(*self)->topology);
-    free((*self)->vacant);
     free((*self)->parent);
     free(*self);
     *self = NULL;
@@ -98,19 +97,18 @@ check_nat(const p2p_topology *topology, const p2p_swarm *swarm)
     return P2P_OK;
 }
 
-/* With security curve, a node without a key joins later. Simulated swarms have no keys. */
-static p2p_status
-find_vacant(p2pi_layout *self, const p2p_swarm *swarm)
+/* Simulated swarms have no keys at all. */
+static size_t
+find_removed(const p2p_swarm *swarm)
 {
-    size_t n = p2p_topology_size(self->topology), keys = 0;
+    size_t keys = 0, first = SIZE_MAX;
 
-    if ((self->vacant = calloc(n, 1)) == NULL)
-        return p2pi_fail_memory("swarm", n);
-    for (size_t i = 0; i < n; i++)
-        keys += p2p_swarm_public_key(swarm, i) != NULL;
-    for (size_t i = 0; i < n && keys > 0 && swarm->values.security == P2PI_SECURITY_CURVE; i++)
-        self->vacant[i] = p2p_swarm_public_key(swarm, i) == NULL;
-    return P2P_OK;
+    for (size_t i = swarm->count; i-- > 0;)
+        if (p2p_swarm_public_key(swarm, i) != NULL)
+            keys++;
+        else
+            first = i;
+    return keys > 0 && swarm->values.security == P2PI_SECURITY_CURVE ? first : SIZE_MAX;
 }
 
 size_t
@@ -120,7 +118,7 @@ p2pi_layout_tree(const p2p_topology *topology, const unsigned char *missing, uin
     uint32_t root = 0;
 
     memset(parent, 0xff, p2p_topology_size(topology) * sizeof *parent);
-    while (missing[root])
+    while (missing != NULL && missing[root])
         root++;
     parent[root] = root;
     queue[tail++] = root;
@@ -129,7 +127,7 @@ p2pi_layout_tree(const p2p_topology *topology, const unsigned char *missing, uin
         p2p_neighbourhood near = p2p_topology_at(topology, i);
 
         for (size_t e = 0; e < near.degree; e++)
-            if (parent[near.peers[e]] == P2PI_CUT_OFF && !missing[near.peers[e]]) {
+            if (parent[near.peers[e]] == P2PI_CUT_OFF && (missing == NULL || !missing[near.peers[e]])) {
                 parent[near.peers[e]] = i;
                 queue[tail++] = near.peers[e];
             }
@@ -148,7 +146,7 @@ grow_tree(p2pi_layout *self)
         free(queue);
         return p2pi_fail_memory("swarm", n * sizeof *queue);
     }
-    p2pi_layout_tree(self->topology, self->vacant, self->parent, queue);
+    p2pi_layout_tree(self->topology, NULL, self->parent, queue);
     free(queue);
     return P2P_OK;
 }
@@ -169,11 +167,11 @@ p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm)
     st = p2p_topology_new(&self->topology, v->topology.s, v->mixing.s, swarm->count, (uint64_t)v->seed);
     st =
         st == P2P_OK ? p2p_topology_measure(self->topology, &self->figures) : p2pi_swarm_blame(swarm, "topology", st);
-    if (st != P2P_OK || (st = check_nat(self->topology, swarm)) != P2P_OK ||
-        (st = find_vacant(self, swarm)) != P2P_OK || (st = grow_tree(self)) != P2P_OK) {
+    if (st != P2P_OK || (st = check_nat(self->topology, swarm)) != P2P_OK || (st = grow_tree(self)) != P2P_OK) {
         p2pi_layout_destroy(&self);
         return st;
     }
+    self->removed = find_removed(swarm);
     self->hash = p2p_topology_hash(self->topology);
     p2pi_draws_text(self->draws);
     *out = self;

@@ -10,9 +10,9 @@
 typedef struct {
     p2p_topology *topology;
     p2p_topology_figures figures;
-    unsigned char *vacant; /* by node: the description has no key for it yet */
-    /* The spanning tree: breadth first from the first node with a key, with neighbours in ascending order. */
-    uint32_t *parent; /* the root is its own parent. P2PI_CUT_OFF: no path of nodes with keys leads to the node */
+    size_t removed; /* the first node whose key was deleted (p2p_node_admit); SIZE_MAX: none */
+    /* The spanning tree: breadth first from node 0, with neighbours in ascending order. */
+    uint32_t *parent; /* the root is its own parent */
     uint64_t hash;    /* of the topology */
     char draws[17];   /* p2pi_draws_text of this machine */
 } p2pi_layout;
@@ -21,8 +21,9 @@ p2p_status p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm);
 void p2pi_layout_destroy(p2pi_layout **self);
 
 /**
- * Make such a tree of the nodes that are not missing, and return the number of its nodes. At least one node must be
- * present. The three arrays have an entry for each node, and `queue` is scratch.
+ * Make such a tree of the nodes that are not missing, and return the number of its nodes. Other nodes get
+ * P2PI_CUT_OFF. At least one node must be present. `missing` may be NULL.
+ * The three arrays have an entry for each node, and `queue` is scratch.
  */
 size_t p2pi_layout_tree(const p2p_topology *topology, const unsigned char *missing, uint32_t *parent,
                         uint32_t *queue);

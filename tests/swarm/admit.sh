@@ -1,10 +1,10 @@
 #!/bin/sh
-# Members that change while the swarm runs: places that are free at first, a node that is removed, new keys.
+# Members that change while the swarm runs: a node that is removed, and new keys.
 . "$SRCDIR/tests/swarm_lib.sh"
 
 set -- --topology ring --method cold --compressor qinf:bits=4 --problem logistic:lambda=1e-2,weights=samples \
     --data sample:heart
-"$P2POPT" init --nodes 4 --output s "$@" --rounds 4000000 --tolerance 1e-10 --return-timeout 600 --round-timeout 2 \
+"$P2POPT" init --nodes 4 --output s "$@" --rounds 4000000000 --report-every 0 --return-timeout 600 --round-timeout 2 \
     --digest-every 20 >hints || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >whole.yaml
 
@@ -18,7 +18,7 @@ node() {
     pid=$!
     started="$started $pid"
 }
-# keys CERTIFICATE...: the description with the keys of these alone, in the order of the places; "" leaves one free.
+# keys CERTIFICATE...: the description with the keys of these alone, in the order of the ranks; "" deletes a key.
 keys() {
     for certificate; do
         if [ -n "$certificate" ]; then
@@ -36,42 +36,62 @@ told() { wait_for 60 table "$1" "$2" || { "$P2POPT" status "node-$1"; cat "$1.er
 round() { "$P2POPT" status --json node-1 | "$BUILDDIR/json_value" round; }
 goes_on() { before=$(round) && wait_for 60 eval '[ "$(round)" -gt "$before" ]'; }
 
-keys s/node-0.cert s/node-1.cert s/node-2.cert ""
+incomplete() {
+    keys s/node-0.cert s/node-1.cert s/node-2.cert ""
+    for rank in 0 1 2; do node $rank s/node-$rank.cert_secret; done
+    for pid in $started; do
+        ends $pid 60
+        is "$status" 2 status || return 1
+    done
+    said 0.err "node 3 has no key, and a run cannot begin without it"
+}
+check "a run does not begin with a node that has no key" incomplete
+
+keys s/node-0.cert s/node-1.cert s/node-2.cert s/node-3.cert
 node 0 s/node-0.cert_secret --control node-0
 first=$pid
 node 1 s/node-1.cert_secret --control node-1
 second=$pid
 node 2 s/node-2.cert_secret
 third=$pid
-begins() { told 0 "^node 0: running" && told 0 "^1 live" && told 0 "^3 absent .* no key" && told 1 "^2 live"; }
-check "a swarm begins without a node that has no key yet" begins
+node 3 s/node-3.cert_secret --control node-3
+fourth=$pid
+without_2() { keys s/node-0.cert s/node-1.cert "" s/node-3.cert && "$P2POPT" admit "$@" >admit.out; }
 
 removed() {
-    keys s/node-0.cert s/node-1.cert "" "" && "$P2POPT" admit node-0 "ipc://$work/node-1" >admit.out &&
-        said admit.out "node-0: 2 of 4 nodes have a key" && told 1 "^2 absent .*its key was removed" && told 1 "^0 live" &&
+    told 3 "^node 3: running" && told 1 "^node 1: running" && told 1 "^2 live" && without_2 node-0 "ipc://$work/node-1" node-3 &&
+        said admit.out "node-0: 3 of 4 nodes have a key" && told 1 "^2 absent .*its key was removed" && told 1 "^0 live" &&
         goes_on
 }
 check "a node whose key is taken out is absent, and the others go on" removed
 let_back() {
-    keys s/node-0.cert s/node-1.cert s/node-2.cert "" && "$P2POPT" admit node-0 node-1 >admit.out && told 1 "^2 live" &&
-        keys s/node-0.cert s/node-1.cert "" "" && "$P2POPT" admit node-0 node-1 >admit.out && told 1 "^2 absent"
+    keys s/node-0.cert s/node-1.cert s/node-2.cert s/node-3.cert && "$P2POPT" admit node-0 node-1 node-3 >admit.out &&
+        told 1 "^2 live" && without_2 node-0 node-1 node-3 && told 1 "^2 absent"
 }
 check "with the same key it is back at once, and can be removed again" let_back
+restarts() {
+    kill -KILL $fourth
+    ends $fourth 60
+    node 3 s/node-3.cert_secret --control node-3
+    fourth=$pid
+    told 3 "^node 3: running" && told 3 "^0 live"
+}
+check "a member rejoins with the description that lacks a key" restarts
 returns() {
     kill -KILL $third
-    keys s/node-0.cert s/node-1.cert s/node-2.cert ""
+    keys s/node-0.cert s/node-1.cert s/node-2.cert s/node-3.cert
     node 2 s/node-2.cert_secret
     ends $pid 60
     is "$status" 1 status && said 2.err "does not have this node's key" && table 1 "^2 absent"
 }
-check "it is refused when it comes again" returns
+check "the removed node is refused when it comes again" returns
 
 own_key() {
     keys s/node-0.cert "" s/node-2.cert s/node-3.cert
     "$P2POPT" admit node-1 2>admit.err
     is $? 1 status && said admit.err "node 1: its own key cannot change while it runs"
 }
-check "a node does not give up its own place" own_key
+check "a node does not give up its own key" own_key
 broken() {
     echo "nodes: 3" >swarm.yaml
     "$P2POPT" admit node-1 2>admit.err
@@ -79,20 +99,19 @@ broken() {
 }
 check "a description with a mistake changes nothing" broken
 
-# The places go to a node with a new key and to the one that was never there.
-joined() {
+has_run() { [ "$(round)" -gt "$1" ]; }
+replaced() {
     "$P2POPT" keygen new.cert >new.key && keys s/node-0.cert s/node-1.cert new.cert s/node-3.cert &&
-        "$P2POPT" admit node-0 node-1 >admit.out || return 1
+        "$P2POPT" admit node-0 node-1 node-3 >admit.out || return 1
     node 2 new.cert_secret
-    third=$pid
-    node 3 s/node-3.cert_secret
-    for pid in $first $second $third $pid; do
+    told 1 "^2 live" && told 3 "^2 live" && wait_for 120 has_run $(($(round) + 1500)) && "$P2POPT" stop node-0 || return 1
+    for pid in $first $second $fourth $pid; do
         ends $pid 60
         is "$status" 0 "status of a node" || { tail -n 5 [0-3].err; return 1; }
     done
-    said 3.err "joining a swarm that is in its rounds" && said 0.out "tolerance reached"
+    said 2.err "joining a swarm that is in its rounds"
 }
-check "new keys are let in, and the swarm ends when all are there" joined
+check "a node with a new key is let in" replaced
 nobody_accused() { ! grep -e quarantined -e "bad message" [0-3].err; }
 check "digests accuse nobody while keys change" nobody_accused
 
@@ -108,24 +127,4 @@ optimum() {
         for rank in 0 1 2 3; do near whole/solution.npy results/node-$rank.npy || return 1; done
 }
 check "at the optimum of all four" optimum "$@"
-
-# three ROUNDS [OPTION]...: a run of its own with a free place.
-three() {
-    sed -i -e "s/^rounds:.*/rounds: $1/" -e 's/^tolerance:.*/tolerance: 0/' swarm.yaml
-    shift
-    all=
-    for rank in 0 1 2; do
-        node $rank s/node-$rank.cert_secret --checkpoint saved "$@"
-        all="$all $pid"
-    done
-    for pid in $all; do
-        ends $pid 60
-        is "$status" 0 "status of a node" || { tail -n 5 [0-2].err; return 1; }
-    done
-}
-free_place() {
-    keys s/node-0.cert s/node-1.cert s/node-2.cert "" && three 50 && three 80 --resume &&
-        said 2.err "resumes from round 50" && said 2.out "all rounds done after round 80"
-}
-check "a swarm with a free place has checkpoints, and resumes" free_place
 plan

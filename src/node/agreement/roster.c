@@ -172,7 +172,7 @@ collect(p2pi_roster *self)
                 missing[rank] &= self->flags[i * self->nodes + rank];
     set_message(self, own, missing);
     if (own.leader == node->rank &&
-        (memcmp(missing, node->layout->vacant, self->nodes) == 0 || node->now - self->changed_at >= settling))
+        (memchr(missing, 1, self->nodes) == NULL || node->now - self->changed_at >= settling))
         close_with(self, missing);
 }
 

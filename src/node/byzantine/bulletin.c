@@ -49,7 +49,8 @@ take_keys(p2pi_bulletin *self)
     if (!self->config.forwards || self->config.identity == NULL)
         return P2P_OK;
     for (size_t rank = 0; rank < self->nodes; rank++)
-        if (!self->node->layout->vacant[rank] && p2p_swarm_signing_key(self->node->swarm, rank) == NULL)
+        if (p2p_swarm_public_key(self->node->swarm, rank) != NULL &&
+            p2p_swarm_signing_key(self->node->swarm, rank) == NULL)
             return p2p_fail(P2P_ENOTSUP,
                             "node %zu has no signing-key, which a robust swarm with shard own needs on topology %s: "
                             "add it to the description, or use topology complete",

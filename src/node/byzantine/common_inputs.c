@@ -25,7 +25,7 @@ typedef struct {
 struct p2pi_common_inputs {
     const p2pi_node_state *node;
     p2pi_bulletin *bulletin;
-    size_t nodes, members, f; /* members: nodes that have a key */
+    size_t nodes, f;
     int is_star, has_begun;
     size_t wave, last; /* the inputs are wave 0 */
     double began, since, grace_from;
@@ -44,9 +44,7 @@ p2pi_common_inputs_new(p2pi_common_inputs **out, const p2pi_node_state *node, p2
     if ((*out = self) == NULL)
         return P2P_ENOMEM;
     *self = (p2pi_common_inputs){ .node = node, .nodes = nodes, .grace_from = NAN };
-    for (size_t rank = 0; rank < nodes; rank++)
-        self->members += !node->layout->vacant[rank];
-    self->f = 2 * node->tolerated < self->members ? node->tolerated : (self->members - 1) / 2;
+    self->f = 2 * node->tolerated < self->nodes ? node->tolerated : (self->nodes - 1) / 2;
     self->is_star = diameter == 2 && p2p_topology_edges(node->layout->topology) < nodes;
     self->last = self->is_star ? 0 : WAVES_OF_PHASE * (self->f + 2);
     if ((self->sites = p2pi_arena_array(node->arena, nodes, sizeof *self->sites)) == NULL ||
@@ -150,7 +148,7 @@ close_votes(const p2pi_common_inputs *self, size_t s)
 {
     digest majority;
 
-    return find_majority(self, s, &majority) + self->f >= self->members ? majority : abstention;
+    return find_majority(self, s, &majority) + self->f >= self->nodes ? majority : abstention;
 }
 
 static digest
@@ -160,7 +158,7 @@ close_echoes(p2pi_common_inputs *self, size_t s, size_t phase)
     digest majority;
     const size_t count = find_majority(self, s, &majority);
 
-    it->is_sure = count + self->f >= self->members;
+    it->is_sure = count + self->f >= self->nodes;
     if (count > self->f)
         it->value = majority;
     if (phase == 0)
@@ -168,16 +166,13 @@ close_echoes(p2pi_common_inputs *self, size_t s, size_t phase)
     return it->value;
 }
 
-/* The king of phase p is member number p - 1. */
+/* The king of phase p is node p - 1. */
 static digest
 close_king(p2pi_common_inputs *self, size_t s, size_t phase)
 {
     site *it = &self->sites[s];
-    const digest *of_king = NULL;
+    const digest *of_king = phase <= self->nodes ? named_by(self, phase - 1, s) : NULL;
 
-    for (size_t rank = 0, member = 0; member < phase; rank++)
-        if (!self->node->layout->vacant[rank] && ++member == phase)
-            of_king = named_by(self, rank, s);
     if (!it->is_sure)
         it->value = of_king != NULL && same(of_king, &it->candidate) ? it->candidate : none;
     return it->value;
@@ -224,8 +219,8 @@ awaits(const p2pi_common_inputs *self, uint32_t rank)
 {
     const size_t i = p2pi_neighbour_of(self->node, rank);
 
-    return post_of(self, rank, self->wave) == NULL && !self->node->layout->vacant[rank] &&
-           !self->sites[rank].is_late && (i == P2PI_NOBODY || p2pi_quorum_includes(self->node, i));
+    return post_of(self, rank, self->wave) == NULL && !self->sites[rank].is_late &&
+           (i == P2PI_NOBODY || p2pi_quorum_includes(self->node, i));
 }
 
 static size_t

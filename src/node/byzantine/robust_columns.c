@@ -96,7 +96,7 @@ read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites)
         p2pi_profile *profile = p2pi_arena_take(self->arena, sizeof *profile);
         p2p_status st = profile != NULL ? P2P_OK : P2P_ENOMEM;
 
-        if (st == P2P_OK && !self->node->layout->vacant[rank]) {
+        if (st == P2P_OK) {
             st = input != NULL ? p2pi_profile_read(profile, input->bytes, input->len, self->arena)
                                : p2p_fail(P2P_EPROTO, "the nodes have not received one version of its columns");
             sites->of[rank] = profile;

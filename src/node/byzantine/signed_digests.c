@@ -41,7 +41,7 @@ struct p2pi_signed_digests {
 
 /* ---- keys */
 
-/* A vacant place keeps a key of zeros, for which no signature is valid. */
+/* A removed node has a key of zeros, for which no signature is valid. */
 static int
 decode_key(const p2p_swarm *swarm, size_t rank, signing_key key)
 {

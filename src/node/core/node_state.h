@@ -154,11 +154,11 @@ p2pi_has_left(const p2pi_node_state *node, size_t i)
     return i != P2PI_NOBODY && node->edges[i].leaving == P2PI_LEAVES;
 }
 
-/** Returns 1 if the swarm begins without the neighbour, because it has no key yet. */
+/** Returns 1 if the key of the neighbour was deleted before this node started. */
 static inline int
-p2pi_is_vacant(const p2pi_node_state *node, size_t i)
+p2pi_is_removed(const p2pi_node_state *node, size_t i)
 {
-    return node->layout->vacant[node->near.peers[i]];
+    return node->layout->removed != SIZE_MAX && p2p_swarm_public_key(node->swarm, node->near.peers[i]) == NULL;
 }
 
 /** Returns 1 if a roster is needed, and the node with this rank is not on it, or not yet. */
@@ -172,7 +172,7 @@ p2pi_is_late(const p2pi_node_state *node, uint32_t rank)
 static inline int
 p2pi_joins_later(const p2pi_node_state *node, size_t i)
 {
-    return p2pi_is_vacant(node, i) || p2pi_is_late(node, node->near.peers[i]);
+    return p2pi_is_late(node, node->near.peers[i]);
 }
 
 /** Number of neighbours whose messages alone prove nothing. A node with one neighbour depends on it anyway. */

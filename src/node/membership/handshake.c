@@ -145,7 +145,7 @@ p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running)
         p2pi_node_log(node, 1, "node %u refuses this node: %s", rank, why);
     self->of[i].refused = 1;
     for (size_t k = 0; k < node->near.degree; k++) {
-        all = all && (self->of[k].refused || p2pi_is_vacant(node, k));
+        all = all && (self->of[k].refused || p2pi_is_removed(node, k));
         refusals += self->of[k].refused;
     }
     if (node->phase != P2PI_OPENING || !(all || (running && refusals > p2pi_doubted(node))))
@@ -238,7 +238,7 @@ list_missing(const p2pi_handshake *self, char text[P2PI_WHY_ALL])
     for (size_t i = 0; i < node->near.degree; i++) {
         const char *endpoint = p2p_swarm_endpoint(node->swarm, node->near.peers[i]), *why = node->edges[i].why;
 
-        if (!p2pi_is_vacant(node, i) && !p2pi_handshake_is_done(self, i))
+        if (!p2pi_handshake_is_done(self, i))
             p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u%s%s: %s", text[0] ? "; " : "", node->near.peers[i],
                              endpoint ? " at " : "", endpoint ? endpoint : "", why[0] ? why : "no answer");
     }
@@ -268,7 +268,7 @@ warn_of_nat(const p2pi_handshake *self)
 
         if (endpoint != NULL && !p2pi_endpoint_is_local(endpoint) &&
             p2pi_swarm_relay_between(node->swarm, node->rank, node->near.peers[i]) == NULL &&
-            !p2pi_is_vacant(node, i) && !self->of[i].greeted && self->of[i].hello_at == -INFINITY &&
+            !p2pi_is_removed(node, i) && !self->of[i].greeted && self->of[i].hello_at == -INFINITY &&
             node->edges[i].why[0] == '\0')
             p2pi_node_log(node, 1,
                           "node %u at %s has not answered. If it runs, check whether it and this node are "

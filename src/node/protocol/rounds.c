@@ -96,9 +96,7 @@ open_edges(p2pi_machine *self, int joining)
     if (!isnan(self->node.graph.changed_at))
         p2pi_changes_graph(self);
     for (size_t i = 0; i < self->node.near.degree && !joining; i++)
-        if (p2pi_is_vacant(&self->node, i))
-            begin_without(self, i, "the swarm description has no key for it yet");
-        else if (p2pi_joins_later(&self->node, i))
+        if (p2pi_joins_later(&self->node, i))
             begin_without(self, i, "the swarm has begun without it, as min-nodes allows");
         else if (p2pi_checkpoints_lacks(self->checkpoints, i))
             begin_without(self, i, "it had failed when the checkpoint was written");

@@ -197,10 +197,6 @@ open_agreement(p2pi_machine *self)
     self->node.phase = P2PI_AGREEING;
     for (size_t i = 0; i < self->node.near.degree; i++)
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_EXPECTED);
-    if (self->node.layout->parent[self->node.rank] == P2PI_CUT_OFF)
-        return p2p_fail(P2P_EINVAL,
-                        "node %u: cannot start: every path to the other nodes leads through a node without a key",
-                        self->node.rank);
     return propose(self, own_constants);
 }
 
@@ -283,15 +279,32 @@ has_final_problem(p2pi_machine *self)
     return self->given.problem != NULL && p2pi_summaries_before_rounds(self);
 }
 
-/* Joining and agreeing need the problem. A node that is cut off from the spanning tree gets its error without it. */
+/* A node can rejoin a swarm that has removed a member. If no neighbour is in its rounds, it would wait in vain. */
+static p2p_status
+check_members(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (node->layout->removed == SIZE_MAX || p2pi_quorum_allows_late(node))
+        return P2P_OK;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!p2pi_is_removed(node, i) && !p2pi_handshake_is_done(self->handshake, i))
+            return P2P_OK;
+    return p2p_fail(P2P_EINVAL,
+                    "node %zu has no key, and a run cannot begin without it: delete its entry. "
+                    "A site can join later by p2popt invite --into",
+                    node->layout->removed);
+}
+
+/* Joining and agreeing need the problem. */
 static p2p_status
 leave_opening(p2pi_machine *self)
 {
     if (self->join_from != P2PI_NOBODY)
         return has_final_problem(self) ? prepare_join(self, self->join_from) : P2P_OK;
-    if (!has_final_problem(self) && self->node.layout->parent[self->node.rank] != P2PI_CUT_OFF)
-        return P2P_OK;
-    return p2pi_handshake_complete(self->handshake) ? open_agreement(self) : P2P_OK;
+    if (check_members(self) != P2P_OK)
+        return P2P_EINVAL;
+    return has_final_problem(self) && p2pi_handshake_complete(self->handshake) ? open_agreement(self) : P2P_OK;
 }
 
 /* Neighbours reconnect at different times. A program waits a second for all of them (first_round in synchronous_mode.c). */

@@ -72,10 +72,7 @@ p2pi_summaries_advance(p2pi_machine *self, const p2pi_summary *const *list, size
 static int
 can_add(const p2pi_node_state *node)
 {
-    for (size_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++)
-        if (node->layout->vacant[rank])
-            return 0;
-    return node->tolerated == 0 && !p2pi_quorum_allows_late(node);
+    return node->layout->removed == SIZE_MAX && node->tolerated == 0 && !p2pi_quorum_allows_late(node);
 }
 
 int

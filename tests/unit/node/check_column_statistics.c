@@ -200,10 +200,8 @@ END_TEST
 static void
 start_site_late(void)
 {
-    for (int i = 0; i < 2; i++) {
-        swarms[i]->layout->vacant[2] = 1;
-        swarms[i]->layout->parent[2] = P2PI_CUT_OFF;
-    }
+    for (int i = 0; i < OFFICE_NODES; i++)
+        swarms[i]->values.min_nodes = 2;
     start(0, 1);
     run_to(20);
     start(2, 2);
