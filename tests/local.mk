@@ -80,6 +80,7 @@ once = \
 	%D%/swarm/own_data.sh \
 	%D%/swarm/admit.sh \
 	%D%/swarm/names.sh \
+	%D%/swarm/start.sh \
 	%D%/swarm/digits.sh \
 	%D%/swarm/three_sites.sh \
 	%D%/swarm/short_form.sh \

@@ -269,7 +269,7 @@ typedef struct {
     const char *allow_rare;
     /**
      * A trained model (model.h) that gives x_0 of a built-in problem; borrowed. NULL: none. Its features and classes
-     * are matched by name, and others begin as usual. The nodes take the x_0 of one node that has a model. A checkpoint
+     * are matched by name, and others begin at 0. The nodes agree on one x_0; see p2popt-model(5). A checkpoint
      * has precedence. The run fails with P2P_EINVAL if the model does not fit the problem.
      */
     const struct p2p_model *start;

@@ -19,7 +19,7 @@ class SwarmRun:
     """A complete run on the shards of a p2p_objective. is_byzantine: the flags of p2p_byzantine_nodes."""
 
     def __init__(
-        self, swarm: Swarm, objective: Any, transport: str, byzantine: str | None, is_byzantine: Any
+        self, swarm: Swarm, objective: Any, transport: str, byzantine: str | None, is_byzantine: Any, start: Any
     ) -> None:
         self._swarm, self._objective, self.is_byzantine, self.attack = swarm, objective, is_byzantine, byzantine
         self._stop, self._error = ffi.new("int *"), None
@@ -27,11 +27,11 @@ class SwarmRun:
         self.x = np.zeros(lib.p2p_objective_dim(objective))
         with concurrent.futures.ThreadPoolExecutor(1) as thread:  # only a waiting main thread can handle Ctrl-C
             try:
-                thread.submit(self._run, transport, byzantine).result()
+                thread.submit(self._run, transport, byzantine, start).result()
             finally:
                 self._stop[0] = 1
 
-    def _run(self, transport: str, byzantine: str | None) -> None:
+    def _run(self, transport: str, byzantine: str | None, start: Any) -> None:
         on_round = ffi.callback("void(void *, p2p_round_figures *)", self._add_row, onerror=self._fail)
         on_report = ffi.callback("void(void *, p2p_report *)", self._report, onerror=self._fail)
         problem_of = ffi.callback("p2p_status(void *, size_t, p2p_problem **)", self._problem_of, onerror=self._fail)
@@ -40,7 +40,7 @@ class SwarmRun:
         self._monitor = new("p2p_monitor", lib.p2p_monitor_new, watch)
         attack = ffi.new("char[]", byzantine.encode()) if byzantine else ffi.NULL
         config = sized("p2p_node_config", swarm=self._swarm.handle, on_report=on_report, on_log=log_callback)
-        config.byzantine = attack
+        config.byzantine, config.start = attack, start
         status = lib.p2p_swarm_run(config, transport.encode(), ffi.NULL, problem_of, self._stop)
         if self._error is not None:
             raise self._error

@@ -173,6 +173,20 @@ class Result:
         return results.plot(self, **arguments)
 
 
+def _handle_of(start: Model | None, X: Any) -> Any:
+    """The library matches the features of rows in memory by position, so their names are checked here."""
+    if start is None:
+        return ffi.NULL
+    if not isinstance(start, Model):
+        raise InvalidArgument(f"start={start!r}: expected a Model, such as fit.model or a result of load_model")
+    names, schema = list(column_means(X)), start._info.schema
+    if any(schema.columns[i].level_count for i in range(schema.column_count)):
+        raise InvalidArgument("start: the model has columns of text: expected only columns of numbers, as in X")
+    if names and start.columns and names[: len(start.columns)] != start.columns[: len(names)]:
+        raise InvalidArgument(f"start: the model has the columns {start.columns}: expected the order {names}")
+    return start._handle
+
+
 def _warn_of_small_shares(shares: Any, is_byzantine: Any) -> None:
     message = ffi.new("char[256]")
     for k, site in enumerate(shares):
@@ -190,6 +204,7 @@ def solve(
     tolerance: float | None = None,
     transport: str = "sim",
     byzantine: str | None = None,
+    start: Model | None = None,
     **settings: Any,
 ) -> Result:
     """Divide the rows among the nodes, and minimise the mean f of their objectives.
@@ -207,6 +222,8 @@ def solve(
             `rounds` or `tolerate` is given. A ToleranceWarning reports a miss.
         transport: "sim", "sim:latency=50ms,bandwidth=10Mbps", or "inproc" for threads.
         byzantine: attack of some nodes, such as "sign-flip@3,5"; see p2popt-aggregators(7).
+        start: the run begins at this model, such as `fit.model` or a result of `load_model`. Its features must be
+            the columns of X, in their order. Its classes are matched by their labels.
         settings: keys of p2popt-swarm(5), with "_" for "-". The default method is "auto", as in p2popt-run(1).
             It also chooses topology, compressor and batch, unless they are given, and logs its reason.
             `tolerate=1` makes the swarm robust against one Byzantine node.
@@ -234,7 +251,8 @@ def solve(
         _logger.info("%s", notice)
     if "method" not in settings:
         _choose(swarm, objective, [*settings, "tolerance", *([] if rounds is None else ["rounds"])], transport)
-    result = Result(SwarmRun(swarm, objective, transport, byzantine, is_byzantine), objective, swarm, means)
+    run = SwarmRun(swarm, objective, transport, byzantine, is_byzantine, _handle_of(start, X))
+    result = Result(run, objective, swarm, means)
     _warn_of_small_shares(result._shares, is_byzantine)
     if tolerance > 0 and result.end != "tolerance":
         bound = "unknown" if math.isnan(result.residual) else f"at most {result.residual:.3g}"

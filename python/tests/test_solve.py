@@ -53,6 +53,14 @@ def test_rows_have_equal_weights_and_an_intercept_by_default(problem):
     assert_allclose(p2popt.solve(X[:11], labels, problem, nodes=7, tolerance=1e-14).x, expected, atol=1e-5)
 
 
+def test_a_run_starts_from_a_model():
+    first = p2popt.solve(X, Y, RIDGE, nodes=3)
+    again = p2popt.solve(X, Y, RIDGE, nodes=2, start=first.model, method="dgd:step=1e-12", rounds=1)
+    assert_allclose(again.x, first.x, atol=1e-9)
+    with pytest.raises(p2popt.InvalidArgument, match="it is a regression"):
+        p2popt.solve(X, Y > 5, "logistic", start=first.model)
+
+
 def test_sparse_rows_may_be_unsorted_and_repeated():
     sparse = pytest.importorskip("scipy.sparse")
     twice = sparse.csr_matrix(np.hstack([X, X]) / 2)

@@ -4,6 +4,7 @@ libcore_la_SOURCES += \
 	%D%/model_encode.c %D%/model_encode.h \
 	%D%/model_json.c %D%/model_json.h \
 	%D%/model_npz.c %D%/model_npz.h \
+	%D%/model_point.c %D%/model_point.h \
 	%D%/model_rows.c \
 	%D%/model_scores.c %D%/model_scores.h \
 	%D%/prediction.c \

@@ -9,7 +9,7 @@
 /** The values of p2p_swarm_options(). */
 typedef struct {
     p2p_text name, topology, mixing, method, compressor, granularity, layer, aggregator, channel, problem, data,
-        shard, rows;
+        shard, rows, previous;
     int64_t part, threads, batch, shuffle, search, dtype, state, seed, rounds, security, zstd, report_every,
         digest_every, min_nodes, tolerate;
     double every, tolerance, round_timeout, round_timeout_most, connect_timeout, return_timeout;

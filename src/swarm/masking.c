@@ -34,16 +34,10 @@ compresses(const p2pi_description *v)
            v->layer.s[0] != '\0';
 }
 
-/* A node without a key can join later, if other nodes have keys. */
 static int
 may_lack_sites(const p2p_swarm *swarm)
 {
-    size_t keys = 0;
-
-    for (size_t rank = 0; rank < swarm->count && swarm->values.security == P2PI_SECURITY_CURVE; rank++)
-        keys += p2p_swarm_public_key(swarm, rank) != NULL;
-    return (keys > 0 && keys < swarm->count) ||
-           (swarm->values.min_nodes > 0 && (size_t)swarm->values.min_nodes < swarm->count);
+    return swarm->values.min_nodes > 0 && (size_t)swarm->values.min_nodes < swarm->count;
 }
 
 static int

@@ -99,6 +99,9 @@ static const p2p_option keys[] = {
     { "report-every", P2P_OPT_INT, "10", "0", "4000000000",
       "rounds between reports, by default a hundredth of all, at most 100; 0: only the last",
       offsetof(p2pi_description, report_every) },
+    { "previous", P2P_OPT_TEXT, "", NULL, NULL,
+      "NODES:HASH of the description that this one continues; p2popt invite --into sets it",
+      offsetof(p2pi_description, previous) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
 
@@ -172,6 +175,16 @@ fixed(const p2p_swarm *self)
     return p2p_fail(P2P_EINVAL, "swarm: the description is in use and cannot be changed");
 }
 
+static p2p_status
+check_previous(const char *value)
+{
+    const size_t digits = strspn(value, "0123456789");
+
+    if (value[0] == '\0' || (digits > 0 && digits < 6 && value[digits] == ':' && value[digits + 1] != '\0'))
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "description \"swarm\": previous=%.80s: expected NODES:HASH", value);
+}
+
 /* A spec is checked when it is set, so that the error can name the line. Topologies and mixing rules are
  * checked when they are built: their specs name files. */
 static p2p_status
@@ -187,6 +200,8 @@ check_value(const p2p_option *key, const char *value)
         return p2pi_granularity_check(value);
     if (strcmp(key->key, "rows") == 0)
         return p2pi_site_rows_parse(value, NULL, 0, &(size_t){ 0 });
+    if (strcmp(key->key, "previous") == 0)
+        return check_previous(value);
     if (strcmp(key->key, "layer") == 0)
         return p2pi_layer_overrides_check(value);
     if (strcmp(key->key, "aggregator") == 0)

@@ -23,6 +23,9 @@ saving_take(const command *self, saving_arguments *arguments, int opt, const cha
     case OPTION_RESUME_IF_ANY:
         arguments->resume = P2P_RESUME_IF_ANY;
         return 1;
+    case OPTION_START:
+        arguments->start = argument;
+        return 1;
     default:
         return 0;
     }
@@ -51,17 +54,31 @@ saving_resumes(const saving_arguments *arguments)
     return found;
 }
 
-void
-saving_prepare(const saving_arguments *arguments, p2p_node_config *config)
+p2p_status
+saving_prepare(saving_arguments *arguments, p2p_node_config *config)
 {
+    const p2p_status st = arguments->start != NULL ? p2p_model_read(&arguments->model, arguments->start) : P2P_OK;
+
+    config->start = arguments->model;
     config->checkpoint = arguments->folder;
     config->checkpoint_every = (uint32_t)arguments->every;
     config->resume = arguments->resume;
+    return st;
+}
+
+void
+saving_clear(saving_arguments *arguments)
+{
+    p2p_model_destroy(&arguments->model);
 }
 
 int
 saving_words(const saving_arguments *arguments, char **argv, int n, char every[SAVING_TEXT])
 {
+    if (arguments->start != NULL) {
+        argv[n++] = "--start";
+        argv[n++] = (char *)arguments->start;
+    }
     if (arguments->folder == NULL)
         return n;
     snprintf(every, SAVING_TEXT, "%lld", arguments->every);

@@ -1,10 +1,10 @@
-/* --checkpoint, --checkpoint-every, --resume and --resume-if-any, the same for `p2popt run` and each of its nodes. */
+/* The options for checkpoints, and --start. They are the same for `p2popt run` and each of its nodes. */
 #ifndef SAVING_ARGUMENTS_H
 #define SAVING_ARGUMENTS_H
 
 #include "common/command.h"
 
-enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_RESUME_IF_ANY };
+enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_RESUME_IF_ANY, OPTION_START };
 
 #define SAVING_OPTIONS                                                                                               \
     { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints" },                                            \
@@ -15,17 +15,24 @@ enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_R
         "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if there are checkpoints, otherwise start at round 0"   \
     }
 
+#define START_OPTION                                                                                                 \
+    {                                                                                                                \
+        "start", OPTION_START, "MODEL", "begin at this model.json; its columns and scaling may differ"               \
+    }
+
 typedef struct {
     const char *folder;
     long long every;
-    int resume;    /* as in p2p_node_config */
-    int has_every; /* --checkpoint-every is given */
+    int resume;        /* as in p2p_node_config */
+    int has_every;     /* --checkpoint-every is given */
+    const char *start; /* file of a model; NULL: none */
+    p2p_model *model;  /* its content, after saving_prepare */
 } saving_arguments;
 
 /** The values without these options. */
 #define SAVING_DEFAULT                                                                                               \
     {                                                                                                                \
-        NULL, 1000, 0, 0                                                                                             \
+        .every = 1000                                                                                                \
     }
 
 /** Returns 1 if the option is one of these, and then takes its argument. */
@@ -37,11 +44,12 @@ void saving_check(const command *self, const saving_arguments *arguments);
 /** Returns 1 if the run is asked to resume, and its folder has files. */
 int saving_resumes(const saving_arguments *arguments);
 
-/** Copy the arguments to the config of a node. */
-void saving_prepare(const saving_arguments *arguments, p2p_node_config *config);
+/** Copy the arguments to the config of a node, which borrows the model. The errors are those of p2p_model_read. */
+p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config);
+void saving_clear(saving_arguments *arguments);
 
 /** The same as arguments of `p2popt node`, from argv[n] on; returns the next n. */
-enum { SAVING_WORDS = 5, SAVING_TEXT = 24 };
+enum { SAVING_WORDS = 7, SAVING_TEXT = 24 };
 int saving_words(const saving_arguments *arguments, char **argv, int n, char every[SAVING_TEXT]);
 
 #endif

@@ -144,7 +144,7 @@ swarm_arguments_join(const command *own, const p2p_swarm *defaults)
             joined[n++] = completed(*row);
     joined[n++] = (command_option)OPTION_GROUP("Other keys of the swarm");
     for (size_t i = 0; names[i][0] != '\0'; i++)
-        if (!has_row(joined, names[i]))
+        if (!has_row(joined, names[i]) && strcmp(names[i], "previous") != 0) /* only invite --into sets it */
             joined[n++] = completed((command_option)SWARM_KEY(names[i], NULL, NULL));
     assert(n < MAX_ROWS);
     self.options = joined;

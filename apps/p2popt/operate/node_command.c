@@ -362,8 +362,8 @@ run_node(node_run *run)
         return st;
     config.swarm = run->swarm;
     run->missed = node_has_tolerance(run->swarm);
-    st = find_place(run, &config, &identity);
-    saving_prepare(&run->request.saving, &config);
+    if ((st = find_place(run, &config, &identity)) == P2P_OK)
+        st = saving_prepare(&run->request.saving, &config);
     site_prepare(&run->request.site, run->request.output, &config);
     reading = run;
     catch_signals(run);
@@ -473,6 +473,7 @@ close_node(node_run *run)
     control_socket_destroy(&run->socket);
     running = NULL;
     p2p_node_destroy(&node);
+    saving_clear(&run->request.saving);
     node_validation_clear(&run->validation);
     p2p_swarm_destroy(&run->swarm);
     failed_sites_clear(&run->failed);

@@ -37,6 +37,7 @@ const command_option node_options[] = {
     { "output", OPTION_OUTPUT, "DIR", "folder for model.json, node-I.npy and node-I.jsonl" },
     FORCE_OPTION,
     WEB_OPTION(OPTION_WEB),
+    START_OPTION,
     SITE_OPTIONS,
     OPTION_GROUP(GROUP_NETWORK),
     { "listen", OPTION_LISTEN, "ENDPOINT", "endpoint to bind [from the description]" },

@@ -312,10 +312,11 @@ run_here(local_run *run)
         st = p2p_swarm_add(run->swarm, NULL, NULL);
     if (st == P2P_OK)
         st = open_page(run);
-    saving_prepare(&run->request.saving, &config);
-    if (st != P2P_OK)
-        return st;
-    return p2p_swarm_run(&config, run->request.transport, NULL, shares_problems(run) ? shared_problem : NULL, &stop);
+    if (st == P2P_OK && (st = saving_prepare(&run->request.saving, &config)) == P2P_OK)
+        st =
+            p2p_swarm_run(&config, run->request.transport, NULL, shares_problems(run) ? shared_problem : NULL, &stop);
+    saving_clear(&run->request.saving);
+    return st;
 }
 
 static p2p_status

@@ -36,6 +36,7 @@ const command_option run_options[] = {
     WEB_OPTION(OPTION_WEB),
     METHOD_CHOICE_OPTIONS("those of sim, else " LINK_DEFAULT),
     OPTION_GROUP(GROUP_METHOD),
+    START_OPTION,
     TUNED_OPTION(OPTION_TUNED),
     OPTION_GROUP(GROUP_NETWORK),
     { "transport", OPTION_TRANSPORT, "TRANSPORT", "tcp or ipc: processes; inproc: threads; sim: simulated [tcp]" },

@@ -13,8 +13,8 @@
 
 /**
  * Numbers of phase 0: L, -mu, 1 if a node does not know its L, p2pi_problem_diagonal, the number of the run, and the
- * factors of the automatic parameters, which the root of the tree chooses. If programs choose x_0, its digest and the
- * negative digest follow. Their maxima add up to 0 only if all x_0 are equal.
+ * factors of the automatic parameters, which the root of the tree chooses. The digest of x_0 and its negative
+ * follow, or zeros for the x_0 of a built-in problem. Their maxima add up to 0 only if all x_0 are equal.
  */
 enum {
     P2PI_AGREED_L,

@@ -81,6 +81,7 @@ typedef struct {
     /* constant */
     const p2p_swarm *swarm;
     const p2pi_description *values;
+    const struct p2p_model *start; /* of the config */
     const p2pi_layout *layout;
     p2p_neighbourhood near;
     uint32_t rank, session;

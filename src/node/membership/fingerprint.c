@@ -138,6 +138,8 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
         return st;
     if (node->masked && (st = p2pi_hello_add(hello, "masks", "yes")) != P2P_OK)
         return st;
+    if (v->previous.s[0] != '\0' && (st = p2pi_hello_add(hello, "previous", "%s", v->previous.s)) != P2P_OK)
+        return st;
     if (!v->search && (st = p2pi_hello_add(hello, "search", "no")) != P2P_OK)
         return st;
     if (v->state != 0 && (st = p2pi_hello_add(hello, "state", "%s", p2p_swarm_get(node->swarm, "state"))) != P2P_OK)

@@ -103,6 +103,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
 
     self->node = (p2pi_node_state){ .swarm = config->swarm,
                                     .values = &config->swarm->values,
+                                    .start = config->start,
                                     .layout = config->swarm->layout,
                                     .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
                                     .rank = (uint32_t)config->rank,

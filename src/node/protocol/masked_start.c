@@ -26,6 +26,9 @@ check_settings(const p2pi_machine *self)
         return p2p_fail(P2P_ENOTSUP,
                         "node %u: the run is masked: expected a built-in problem, and no own loop, filter or attack",
                         self->node.rank);
+    if (self->node.layout->removed != SIZE_MAX)
+        return p2p_fail(P2P_EINVAL, "node %zu has no key, and a run cannot begin without it: delete its entry",
+                        self->node.layout->removed);
     if (scan != NULL && scan->profile.scale == P2P_SCALE_RANGE)
         return p2p_fail(P2P_ENOTSUP,
                         "node %u: scale=range needs minima and maxima, which a masked run does not send: expected "

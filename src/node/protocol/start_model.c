@@ -1,6 +1,9 @@
 #include "node/protocol/start_model.h"
 
 #include "base/fail.h"
+#include "collective/fixed_point.h"
+#include "model/model_point.h"
+#include "node/agreement/tree_reduce.h"
 #include "node/protocol/ending.h"
 #include "problem/problems.h"
 #include "swarm/catalogue.h"
@@ -14,35 +17,106 @@ p2pi_start_model_is_own(const p2pi_machine *self)
            (method->traits & P2P_METHOD_CONSENSUS) != 0;
 }
 
+/* A new generation must not fail because its new site has changed the problem, such as the columns of rvfl. */
+static p2p_status
+take_trained(p2pi_machine *self, p2p_vec x)
+{
+    const p2pi_node_state *node = &self->node;
+    p2p_problem *problem = self->given.problem;
+    size_t matched;
+    const p2p_status st = p2pi_model_point(node->start, problem, x, &matched);
+
+    if (st == P2P_OK)
+        p2pi_node_log(node, 2, "the model to start from has %zu of the %zu features", matched,
+                      p2p_data_schema(problem->data)->features);
+    if (st != P2P_EINVAL || node->values->previous.s[0] == '\0')
+        return st;
+    p2pi_node_log(node, 1, "%s; the node starts without it", p2p_last_error());
+    return p2p_problem_start(problem, x);
+}
+
 /* x_0 is stored, because the callback of a program may return another one at each call. */
 p2p_status
 p2pi_start_model_store(p2pi_machine *self)
 {
     p2p_vec x;
 
+    if (self->setup.start.data != NULL && self->node.start != NULL)
+        return p2p_fail(P2P_EINVAL, "node: config.own and config.start are both set: expected x_0 in config.own");
     if (self->setup.start.data != NULL) {
         p2pi_model_transfer_borrow(self->model_transfer, self->setup.start);
         return P2P_OK;
     }
     if ((x = p2pi_model_transfer_own(self->model_transfer)).data == NULL)
         return p2pi_fail_memory("node", x.dim * p2p_dtype_size(x.type));
-    return p2p_problem_start(self->given.problem, x);
+    return self->node.start != NULL ? take_trained(self, x) : p2p_problem_start(self->given.problem, x);
 }
 
-/* Built-in problems have the same x_0 at all nodes. With Byzantine nodes, digests prove nothing. */
+/* A built-in problem has the same x_0 at all nodes, unless a trained model gives it. */
+static int
+may_differ(const p2pi_machine *self)
+{
+    return self->given.problem->vt == NULL || self->setup.start.data != NULL || self->node.start != NULL;
+}
+
+/* With Byzantine nodes, digests prove nothing. A node then asks for a median by a digest without its negative. */
 p2p_status
 p2pi_start_model_add_digest(p2pi_machine *self, p2pi_numbers *own)
 {
+    double *digests = own->values + P2PI_AGREED_DIGEST;
+    const int robust = self->node.tolerated > 0;
     p2p_status st;
 
-    if ((self->given.problem->vt != NULL && self->setup.start.data == NULL) || p2pi_start_model_is_own(self))
+    own->count = P2PI_AGREED_DIGEST + 2;
+    digests[0] = digests[1] = 0;
+    if (p2pi_start_model_is_own(self) || (!robust && !may_differ(self)))
         return P2P_OK;
     if ((st = p2pi_start_model_store(self)) != P2P_OK)
         return st;
-    own->values[own->count++] = self->node.tolerated == 0 ? p2pi_model_transfer_digest(self->model_transfer) : 0;
-    own->values[own->count++] = -own->values[P2PI_AGREED_DIGEST];
+    digests[0] = robust ? may_differ(self) : p2pi_model_transfer_digest(self->model_transfer);
+    digests[1] = robust ? 0 : -digests[0];
     return P2P_OK;
 }
+
+/* ---- a masked run sends only sums. It begins at the mean of the trained models, which its last entry counts */
+
+static size_t
+count_models(p2pi_machine *self)
+{
+    return self->node.masked ? self->node.dim + 1 : 0;
+}
+
+static p2p_status
+fill_model(p2pi_machine *self, double *share)
+{
+    const p2p_status st = self->node.start != NULL ? p2pi_start_model_store(self) : P2P_OK;
+
+    if (st != P2P_OK || self->node.start == NULL)
+        return st;
+    p2p_vec_convert((p2p_vec){ share, self->node.dim, P2P_F64 }, p2pi_model_transfer_start(self->model_transfer, 1));
+    share[self->node.dim] = 1;
+    return P2P_OK;
+}
+
+static p2p_status
+use_models(p2pi_machine *self, const double *sums)
+{
+    const size_t dim = self->node.dim;
+    p2p_vec x;
+
+    if (sums[dim] < 1)
+        return P2P_OK;
+    if ((x = p2pi_model_transfer_own(self->model_transfer)).data == NULL)
+        return p2pi_fail_memory("node", dim * p2p_dtype_size(x.type));
+    for (size_t k = 0; k < dim; k++)
+        p2p_vec_set(x, k, sums[k] / sums[dim]);
+    return P2P_OK;
+}
+
+const p2pi_summary p2pi_start_model_summary = { "model to start from", count_models, fill_model, use_models, 1,
+                                                P2PI_WORDS_EXACT };
+
+/* ---- the transfer */
 
 p2p_view
 p2pi_start_model_get(const p2pi_machine *self)
@@ -77,17 +151,29 @@ p2pi_start_model_reply(p2pi_machine *self, size_t i)
         p2pi_start_model_serve(self);
 }
 
+/* The root of the tree sends its x_0 even if only other nodes have a trained one. */
+static p2p_status
+fetch_common(p2pi_machine *self)
+{
+    p2p_status st = P2P_OK;
+
+    if (p2pi_model_transfer_start(self->model_transfer, 1).data == NULL) {
+        st = p2pi_start_model_store(self);
+        if (p2pi_tree_is_root(&self->node))
+            p2pi_node_log(&self->node, 1,
+                          "other nodes have a model to start from, but only the x_0 of this node counts");
+    }
+    return st == P2P_OK ? p2pi_model_transfer_fetch(self->model_transfer, P2PI_NOBODY, p2pi_start_model_is_own(self))
+                        : st;
+}
+
 int
 p2pi_start_model_is_known(p2pi_machine *self)
 {
-    const p2pi_numbers *agreed = &p2pi_start_values_results(self->start_values)->agreed[0];
-    const double *digests = agreed->values + P2PI_AGREED_DIGEST;
+    const double *digests = p2pi_start_values_results(self->start_values)->agreed[0].values + P2PI_AGREED_DIGEST;
     int known;
 
-    if (self->node.phase == P2PI_AGREEING && agreed->count > P2PI_AGREED_DIGEST &&
-        (self->node.tolerated > 0 || digests[0] != -digests[1]) &&
-        !p2pi_ending_ok(self,
-                        p2pi_model_transfer_fetch(self->model_transfer, P2PI_NOBODY, p2pi_start_model_is_own(self))))
+    if (self->node.phase == P2PI_AGREEING && digests[0] != -digests[1] && !p2pi_ending_ok(self, fetch_common(self)))
         return 0;
     known = p2pi_model_transfer_choose(self->model_transfer);
     p2pi_start_model_serve(self);

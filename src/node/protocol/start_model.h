@@ -3,13 +3,14 @@
 #define P2PI_START_MODEL_H
 
 #include "node/protocol/components.h"
+#include "node/protocol/summary.h"
 
 /** Returns 1 for a consensus method. It averages the x_0 of the nodes, so each node keeps its own. */
 int p2pi_start_model_is_own(const p2pi_machine *self);
 
 /** Store the x_0 of this node. */
 p2p_status p2pi_start_model_store(p2pi_machine *self);
-/** If a program chooses x_0, store it, and append its digest to the numbers of phase 0. */
+/** Complete the numbers of phase 0. If x_0 may differ between the nodes, store it and add its digest. */
 p2p_status p2pi_start_model_add_digest(p2pi_machine *self, p2pi_numbers *own);
 
 /** Returns 1 if the node knows the model. Otherwise it asks its neighbours. */
@@ -21,5 +22,8 @@ p2p_view p2pi_start_model_get(const p2pi_machine *self);
 void p2pi_start_model_serve(p2pi_machine *self);
 /** Reply to the MODEL_REQUEST of a neighbour: send the model if it is known, or defer it to the end of the round. */
 void p2pi_start_model_reply(p2pi_machine *self, size_t i);
+
+/** Sets x_0 of a masked run. */
+extern const p2pi_summary p2pi_start_model_summary;
 
 #endif

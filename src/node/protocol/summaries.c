@@ -2,11 +2,12 @@
 
 #include "base/fail.h"
 #include "node/protocol/ending.h"
+#include "node/protocol/start_model.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
-static const p2pi_summary *const before_rounds[] = { NULL };
+static const p2pi_summary *const before_rounds[] = { &p2pi_start_model_summary, NULL };
 static const p2pi_summary *const after_rounds[] = { NULL };
 
 /* A sum of a summary may have this many bytes, even if its first one is shorter. */

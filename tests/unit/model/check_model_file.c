@@ -212,6 +212,8 @@ add_case(Suite *suite, const char *name)
     return tc;
 }
 
+Suite *model_point_suite(void);
+
 int
 main(void)
 {
@@ -225,5 +227,5 @@ main(void)
     tcase_add_test(tc, arrays_that_do_not_fit_are_refused);
     tcase_add_test(tc, arrays_with_a_nan_are_refused);
     tcase_add_checked_fixture(add_case(suite, "locale"), take_decimal_comma, leave_decimal_comma);
-    return run_suites(1, &suite);
+    return run_suites(2, (Suite *[]){ suite, model_point_suite() });
 }
