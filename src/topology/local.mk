@@ -27,6 +27,7 @@ libcore_la_SOURCES += \
 	%D%/generator.c %D%/generator.h \
 	%D%/graph.h \
 	%D%/lattice_graphs.c \
+	%D%/listed_edges.c \
 	%D%/matchings.c \
 	%D%/mixing.c \
 	%D%/mixing_file.c \

@@ -13,6 +13,7 @@ static const struct {
     { "path", 4, "0-1 1-2 2-3" },
     { "star", 4, "0-1 0-2 0-3" },
     { "complete", 4, "0-1 0-2 0-3 1-2 1-3 2-3" },
+    { "edges:2-0/1-2/3-2", 0, "0-2 1-2 2-3" },
     { "grid", 6, "0-1 0-3 1-2 1-4 2-5 3-4 4-5" },
     { "grid:rows=3", 6, "0-1 0-2 1-3 2-3 2-4 3-5 4-5" },
     { "grid:rows=2,cols=2", 0, "0-1 0-2 1-3 2-3" },
@@ -47,7 +48,7 @@ static int
 is_generated(const p2p_entry *entry)
 {
     return strcmp(entry->name, "file") != 0 && strcmp(entry->name, "sample") != 0 &&
-           strcmp(entry->name, "periodic") != 0;
+           strcmp(entry->name, "periodic") != 0 && strcmp(entry->name, "edges") != 0;
 }
 
 /* Whether mixing rules apply: its weights do not follow from a schedule. */
@@ -114,6 +115,8 @@ static const struct {
     { "ring", "lazy:stay=1", 4, P2P_EINVAL, "mixing \"lazy\": stay=1: expected a number from 0 to 1 (1 excluded)" },
     { "ring:k=2", NULL, 4, P2P_EPARSE, "topology \"ring\": unknown option \"k\"; it has none" },
     { "ring", NULL, 0, P2P_EINVAL, "topology \"ring\": the number of nodes is missing" },
+    { "edges:0-1/2", NULL, 0, P2P_EINVAL, "\"2\": expected two different ranks" },
+    { "edges:0-1", NULL, 3, P2P_EINVAL, "the list has 2 nodes, but 3 are asked for" },
     { "grid", NULL, 0, P2P_EINVAL, "expected nodes, or rows and cols" },
     { "ring", NULL, 99999999, P2P_EINVAL, "99999999 nodes; at most 16777216 are allowed" },
     { "complete", NULL, 20000, P2P_EINVAL, "199990000 edges; at most 134217728 are allowed" },
