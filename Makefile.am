@@ -82,6 +82,7 @@ include src/wire/local.mk
 include src/transport/local.mk
 include src/swarm/local.mk
 include src/launch/local.mk
+include src/meeting/local.mk
 include src/choose/local.mk
 include src/node/local.mk
 include src/search/local.mk

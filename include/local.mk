@@ -11,6 +11,7 @@ p2poptinclude_HEADERS += \
 	include/p2popt/kernels.h \
 	include/p2popt/launch.h \
 	include/p2popt/masks.h \
+	include/p2popt/meeting.h \
 	include/p2popt/method.h \
 	include/p2popt/model.h \
 	include/p2popt/monitor.h \

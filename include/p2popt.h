@@ -4,6 +4,7 @@
 
 #include <p2popt/aggregator.h>
 #include <p2popt/array.h>
+#include <p2popt/card.h>
 #include <p2popt/choice.h>
 #include <p2popt/compressor.h>
 #include <p2popt/data.h>
@@ -12,6 +13,7 @@
 #include <p2popt/health.h>
 #include <p2popt/kernels.h>
 #include <p2popt/launch.h>
+#include <p2popt/meeting.h>
 #include <p2popt/method.h>
 #include <p2popt/model.h>
 #include <p2popt/monitor.h>

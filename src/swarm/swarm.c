@@ -328,6 +328,12 @@ p2p_swarm_get(const p2p_swarm *self, const char *key)
     return option ? self->text[option - keys] : NULL;
 }
 
+int
+p2pi_swarm_is_given(const p2p_swarm *self, const char *key)
+{
+    return self->given[find(key) - keys];
+}
+
 p2p_status
 p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status status)
 {

@@ -3,12 +3,15 @@
 #include "base/os/os_descriptor.h"
 #include "base/os/os_network.h"
 #include "base/text.h"
+#include "transport/host_name.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -157,4 +160,67 @@ p2pi_listener_open(int *fd, char endpoint[P2PI_LISTENER_ENDPOINT], const char *i
         close(*fd);
     *fd = -1;
     return st;
+}
+
+/* Returns a descriptor, or -1 with errno. The node of a site uses the port again after a restart. */
+static int
+listen_at(address *own, unsigned port)
+{
+    const int fd = p2pi_os_socket(own->any.sa_family, SOCK_STREAM);
+    int error;
+
+    *(own->any.sa_family == AF_INET ? &own->v4.sin_port : &own->v6.sin6_port) = htons((uint16_t)port);
+    if (fd < 0 || (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) == 0 &&
+                   fcntl(fd, F_SETFL, O_NONBLOCK) == 0 && bind(fd, &own->any, length_of(&own->any)) == 0 &&
+                   listen(fd, SOMAXCONN) == 0))
+        return fd;
+    error = errno;
+    close(fd);
+    errno = error;
+    return -1;
+}
+
+/* Returns 0 unless the text is an address, * or [IPv6]. */
+static int
+parse(address *out, char *host)
+{
+    if (host[0] == '[' && host[strlen(host) - 1] == ']') {
+        host[strlen(host) - 1] = '\0';
+        out->v6.sin6_family = AF_INET6;
+        return inet_pton(AF_INET6, host + 1, &out->v6.sin6_addr) == 1;
+    }
+    out->v4.sin_family = AF_INET;
+    return strcmp(host, "*") == 0 || inet_pton(AF_INET, host, &out->v4.sin_addr) == 1;
+}
+
+p2p_status
+p2pi_listener_bind(int *fd, const char *endpoint, unsigned ports)
+{
+    const char *port = strrchr(endpoint, ':');
+    const unsigned first = (unsigned)atoi(port + 1);
+    char resolved[300];
+    address own = { 0 };
+
+    *fd = -1;
+    if (p2pi_host_to_bind(endpoint, resolved, sizeof resolved) != P2P_OK)
+        return P2P_EIO;
+    *strrchr(resolved, ':') = '\0';
+    if (!parse(&own, resolved + strlen("tcp://")))
+        return p2p_fail(P2P_EIO, "%s cannot be bound: expected an address or the name of this machine", endpoint);
+    for (unsigned i = 0; i < ports && (*fd = listen_at(&own, first + i)) < 0 && errno == EADDRINUSE; i++)
+        continue;
+    if (*fd < 0 && errno == EADDRNOTAVAIL)
+        return p2p_fail(
+            P2P_EIO, "%s is no address of this machine: if a router forwards the port, use --listen tcp://0.0.0.0%s",
+            endpoint, port);
+    return *fd >= 0 ? P2P_OK : p2p_fail(P2P_EIO, "%s cannot be bound: %s", endpoint, strerror(errno));
+}
+
+unsigned
+p2pi_listener_port(int fd)
+{
+    address own = { 0 };
+
+    getsockname(fd, &own.any, &(socklen_t){ sizeof own });
+    return ntohs(own.any.sa_family == AF_INET ? own.v4.sin_port : own.v6.sin6_port);
 }

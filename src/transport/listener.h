@@ -20,4 +20,14 @@ p2p_status p2pi_own_address(char text[P2PI_ADDRESS_TEXT], const char *interface,
 p2p_status p2pi_listener_open(int *fd, char endpoint[P2PI_LISTENER_ENDPOINT], const char *interface,
                               const char *toward);
 
+/**
+ * Listen at tcp://HOST:PORT. If the port is in use, try the following ones.
+ *
+ * @param ports maximum number of ports to try.
+ * @return P2P_OK; P2P_EIO. The descriptor is then -1.
+ */
+p2p_status p2pi_listener_bind(int *fd, const char *endpoint, unsigned ports);
+/** Returns the port of a listening socket. */
+unsigned p2pi_listener_port(int fd);
+
 #endif

@@ -1,6 +1,7 @@
 # Targets for libFuzzer; tools/fuzz builds and runs them. Without it they are check programs that run their corpus: a
 # target's folder in corpus/ is FUZZ_CORPUS.
 fuzz_programs = \
+	fuzz_card \
 	fuzz_checkpoint \
 	fuzz_compress \
 	fuzz_csv \
@@ -9,8 +10,10 @@ fuzz_programs = \
 	fuzz_libsvm \
 	fuzz_model \
 	fuzz_npy \
+	fuzz_offer \
 	fuzz_proxy \
 	fuzz_swarm \
+	fuzz_ticket \
 	fuzz_wire
 fuzz_cppflags = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/fuzz
 EXTRA_DIST += %D%/corpus
@@ -41,6 +44,21 @@ fuzz_checkpoint_SOURCES = %D%/fuzz_checkpoint.c $(fuzz_driver)
 fuzz_checkpoint_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"checkpoint\"
 fuzz_checkpoint_LDFLAGS = $(fuzz_ldflags)
 fuzz_checkpoint_LDADD = libcore.la
+
+fuzz_card_SOURCES = %D%/fuzz_card.c $(fuzz_driver)
+fuzz_card_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"card\"
+fuzz_card_LDFLAGS = $(fuzz_ldflags)
+fuzz_card_LDADD = libcore.la
+
+fuzz_offer_SOURCES = %D%/fuzz_offer.c $(fuzz_driver)
+fuzz_offer_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"offer\"
+fuzz_offer_LDFLAGS = $(fuzz_ldflags)
+fuzz_offer_LDADD = libcore.la
+
+fuzz_ticket_SOURCES = %D%/fuzz_ticket.c $(fuzz_driver)
+fuzz_ticket_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"ticket\"
+fuzz_ticket_LDFLAGS = $(fuzz_ldflags)
+fuzz_ticket_LDADD = libcore.la
 
 fuzz_edges_SOURCES = %D%/fuzz_edges.c %D%/fuzz_topology.c %D%/fuzz_topology.h $(fuzz_driver)
 fuzz_edges_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"edges\"

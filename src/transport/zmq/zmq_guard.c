@@ -35,7 +35,7 @@ struct p2pi_guard {
     int running;
     pthread_mutex_t lock; /* protects the members below */
     entry *entries;
-    size_t count, capacity;
+    size_t count, capacity, accepted;
     double first_conflict, last_conflict; /* times of the latest series of conflicts for a place */
 };
 
@@ -170,7 +170,7 @@ check(p2pi_guard *self)
     int fd, half_open;
 
     pthread_mutex_lock(&self->lock);
-    for (int i = 0; i < BATCH && p2pi_zmq_event(self->monitor, &fd) != 0; i++)
+    for (int i = 0; i < BATCH && p2pi_zmq_event(self->monitor, &fd) != 0; i++, self->accepted++)
         add(self, fd);
     half_open = enforce(self);
     pthread_mutex_unlock(&self->lock);
@@ -196,6 +196,17 @@ p2pi_guard_close(p2pi_guard *self, int (*keeps)(const void *user, int fd), const
         if (!keeps(user, self->entries[i].connection.fd))
             close_entry(&self->entries[i]);
     pthread_mutex_unlock(&self->lock);
+}
+
+size_t
+p2pi_guard_accepted(p2pi_guard *self)
+{
+    size_t accepted;
+
+    pthread_mutex_lock(&self->lock);
+    accepted = self->accepted;
+    pthread_mutex_unlock(&self->lock);
+    return accepted;
 }
 
 p2p_status

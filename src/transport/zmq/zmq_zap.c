@@ -20,6 +20,7 @@ struct p2pi_zap {
     void *socket;
     pthread_t thread;
     int running;
+    int is_open;          /* strangers are accepted */
     int removed;          /* a key was removed since the last query */
     pthread_mutex_t lock; /* protects the members below */
     member *members;      /* by key */
@@ -112,7 +113,7 @@ authenticate(p2pi_zap *self, const request *r)
     const uint32_t rank = p2pi_zap_rank(self, zmq_z85_encode(key, (const uint8_t *)r->part[CREDENTIAL], KEY));
 
     pthread_mutex_lock(&self->lock);
-    if (rank != P2PI_SENDER_UNKNOWN)
+    if (rank != P2PI_SENDER_UNKNOWN || self->is_open)
         snprintf(user, sizeof user, "%u %s", rank, key);
     else if (self->noted < NOTES)
         snprintf(self->notes[self->noted++], LINE, "a stranger at %.40s was refused: its key %s is not in the swarm",
@@ -173,8 +174,8 @@ p2pi_zap_has_removed(p2pi_zap *self)
     return removed;
 }
 
-p2p_status
-p2pi_zap_start(p2pi_zap **out, void *context, size_t count, const p2pi_zmq_member *members)
+static p2p_status
+start(p2pi_zap **out, void *context, size_t count, const p2pi_zmq_member *members, int is_open)
 {
     p2pi_zap *self = calloc(1, sizeof *self);
     p2p_status st;
@@ -183,6 +184,7 @@ p2pi_zap_start(p2pi_zap **out, void *context, size_t count, const p2pi_zmq_membe
     *out = self;
     if (self == NULL)
         return p2pi_fail_memory("zap", sizeof *self);
+    self->is_open = is_open;
     pthread_mutex_init(&self->lock, NULL);
     if ((st = p2pi_zap_admit(self, count, members)) != P2P_OK)
         return st;
@@ -193,6 +195,18 @@ p2pi_zap_start(p2pi_zap **out, void *context, size_t count, const p2pi_zmq_membe
         return p2p_fail(P2P_EIO, "the authentication thread cannot start: %s", strerror(error));
     self->running = 1;
     return P2P_OK;
+}
+
+p2p_status
+p2pi_zap_start(p2pi_zap **out, void *context, size_t count, const p2pi_zmq_member *members)
+{
+    return start(out, context, count, members, 0);
+}
+
+p2p_status
+p2pi_zap_start_open(p2pi_zap **out, void *context)
+{
+    return start(out, context, 0, NULL, 1);
 }
 
 void

@@ -1,0 +1,98 @@
+/*
+ * Start a swarm with tickets. One site invites, and each other site joins with its ticket. Every site has its own key
+ * pair, and no secret key leaves it. See p2popt-invite(1), and doc/SECURITY.md for the guarantees.
+ */
+#ifndef P2POPT_MEETING_H
+#define P2POPT_MEETING_H
+
+#include <p2popt/card.h>
+#include <p2popt/node.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/**
+ * The part of one site in a meeting. Set all bytes to 0, then fill the members that you need. Pointers are borrowed.
+ *
+ * Callbacks run on the calling thread. `approve` and `agree` are questions. They return P2P_OK for yes, and
+ * P2P_ETIMEDOUT if there is no answer yet. The meeting then goes on, and soon repeats the call with again = 1. Any other
+ * status is a no. The other sites miss a site whose callback takes more than 8 seconds, and give up after 2 minutes.
+ */
+typedef struct {
+    size_t size;                  /* sizeof(p2p_meeting) */
+    const p2p_identity *identity; /* the key pair of this site */
+    const char *name;             /* of this site. NULL: the name of the machine */
+    /**
+     * "HOST" or "HOST:PORT", at which the others reach this site, or "nat" if they cannot. The default port is the first
+     * free one from 5600. NULL: the site uses the relay, if there is one. Otherwise its address is guessed, with a notice.
+     */
+    const char *host;
+    const char *listen; /* endpoint to bind, such as "tcp://0.0.0.0:5600". NULL: that of `host` */
+    /**
+     * Does this site agree to the settings? It is asked again if they change. The offer has the final number of nodes,
+     * but no endpoints or keys. It is valid during the call. NULL: yes.
+     */
+    p2p_status (*agree)(void *user, p2p_swarm *offer, size_t rank, int again);
+    p2p_status (*on_wait)(void *user); /* called at least ten times a second. A failure ends the meeting */
+    p2p_log_fn *on_log;                /* gets the codes, and a line for each event */
+    void *user;
+
+    /* only for p2p_swarm_join */
+    const char *data; /* the table of this site, as for p2p_data_read. The inviter adds options. NULL: it has none */
+
+    /* only for p2p_swarm_invite */
+    const char *relay; /* "HOST:PORT" of a transit relay. NULL: none */
+    double lifetime;   /* seconds after which an unused ticket expires. 0: one day */
+    /** Gets the ticket for each rank, and a new one if the place is free again. It is a secret. Required. */
+    void (*on_ticket)(void *user, size_t rank, const char *ticket);
+    /** May this guest join? Its log has the same pair code, unless somebody else has used the ticket. NULL: yes. */
+    p2p_status (*approve)(void *user, const p2p_card *guest, const char *code, int again);
+    /**
+     * May set keys of a copy of the settings, as p2p_swarm_choose does. The first call precedes the tickets, so the
+     * guests have no endpoints. It is called again when all are known. May be NULL.
+     */
+    p2p_status (*choose)(void *user, p2p_swarm *swarm);
+
+    /* result */
+    int listen_fd; /* the socket of the own endpoint, for p2p_node_config. The caller owns it. 0: the site has none */
+} p2p_meeting;
+
+/**
+ * Invite guests, and wait until all of them have been approved and have agreed.
+ *
+ * A wrong ticket or a lost guest does not end the invitation. It lasts at most for the key connect-timeout.
+ *
+ * @param out      the description with all nodes. The caller destroys it.
+ * @param settings its nodes keep their ranks. This site is appended, unless it is one of them. The guests follow.
+ *                 With the key data, each site has its own table, and the key shard must be own.
+ * @param guests   1 to 999.
+ * @return P2P_OK; P2P_EINVAL, P2P_EPARSE: an argument or the description is invalid; P2P_ENOTSUP: a key names a file
+ *         that cannot travel; P2P_EIO: the port or the relay fails; P2P_ETIMEDOUT; P2P_ENOMEM; the failure of a callback.
+ */
+P2P_API p2p_status p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_meeting *meeting);
+
+/**
+ * Join with a ticket, and wait until the swarm is complete. p2p_swarm_rank_of then finds the rank of this site.
+ *
+ * @param out the description. It names no file but meeting->data. The caller destroys it.
+ * @return P2P_OK; P2P_EPARSE: the text is no ticket, or was altered; P2P_EINVAL; P2P_EREFUSED: the ticket is unknown, used
+ *         or expired, or the inviter has refused; P2P_ETIMEDOUT: the inviter does not answer; P2P_EIO; P2P_EPROTO;
+ *         P2P_ENOMEM; the failure of a callback.
+ */
+P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting);
+
+typedef struct {
+    char s[32];
+} p2p_code;
+
+/**
+ * The swarm code: 120 bits of a hash of the nodes and of all keys except data, in six groups of four characters.
+ * Sites with equal codes have the same members and settings. It is "" if swarm is NULL.
+ */
+P2P_API p2p_code p2p_swarm_code(const p2p_swarm *swarm);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

@@ -1,0 +1,206 @@
+#include "meeting/door.h"
+
+#include "base/clock.h"
+#include "base/fail.h"
+#include "transport/endpoint.h"
+#include "transport/listener.h"
+#include "transport/zmq/zmq_guard.h"
+#include "transport/zmq/zmq_socket.h"
+#include "transport/zmq/zmq_tunnel.h"
+#include "transport/zmq/zmq_zap.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { FRAME_LIMIT = 2048, LINGER = 1 /* second */, RELAY_PATIENCE = 15 /* seconds */ };
+
+struct p2pi_door {
+    void *context, *router;
+    p2pi_zap *zap;
+    p2pi_guard *guard; /* NULL at a relay */
+    char address[256];
+    size_t accepted; /* connections until the last sweep */
+    size_t count;
+    p2pi_tunnel *tunnels[]; /* an old ticket keeps its tunnel, so that its holder learns why it is refused */
+};
+
+static p2p_status
+fail_for(const p2pi_door *self)
+{
+    return p2p_fail(P2P_EIO, "%s cannot be opened for guests: %s", self->address, zmq_strerror(zmq_errno()));
+}
+
+/* ZeroMQ closes the descriptor that it gets. It and the guard need an endpoint with its port. */
+static p2p_status
+listen_at(p2pi_door *self, int listen_fd, size_t guests)
+{
+    char endpoint[32];
+    p2p_status st;
+    int copy;
+
+    snprintf(endpoint, sizeof endpoint, "tcp://0.0.0.0:%u", p2pi_listener_port(listen_fd));
+    if ((st = p2pi_guard_start(&self->guard, self->context, self->router, endpoint, guests)) != P2P_OK)
+        return st;
+    if ((copy = fcntl(listen_fd, F_DUPFD_CLOEXEC, 3)) < 0)
+        return fail_for(self);
+    if (p2pi_zmq_set(self->router, ZMQ_USE_FD, copy) && zmq_bind(self->router, endpoint) == 0)
+        return P2P_OK;
+    fail_for(self);
+    close(copy);
+    return P2P_EIO;
+}
+
+p2p_status
+p2pi_door_open(p2pi_door **out, const p2p_identity *identity, const char *address, int listen_fd, size_t guests,
+               size_t tickets)
+{
+    p2pi_door *self = *out = calloc(1, sizeof *self + tickets * sizeof *self->tunnels);
+    const int at_relay = p2pi_endpoint_is_relay(address);
+    p2p_status st;
+
+    if (self == NULL)
+        return p2pi_fail_memory("meeting", sizeof *self);
+    snprintf(self->address, sizeof self->address, "%s", address);
+    if ((st = p2pi_zmq_context(&self->context, 16, (at_relay ? 6 : 1) * guests + 18)) != P2P_OK ||
+        (st = p2pi_zap_start_open(&self->zap, self->context)) != P2P_OK)
+        return st;
+    self->router = p2pi_zmq_socket(self->context, ZMQ_ROUTER, "", FRAME_LIMIT, LINGER);
+    if (self->router == NULL || !p2pi_zmq_set(self->router, ZMQ_CURVE_SERVER, 1) ||
+        !p2pi_zmq_set_identity(self->router, identity) ||
+        zmq_setsockopt(self->router, ZMQ_ZAP_DOMAIN, "p2popt", 6) != 0)
+        return fail_for(self);
+    return at_relay ? P2P_OK : listen_at(self, listen_fd, guests);
+}
+
+void
+p2pi_door_close(p2pi_door **door)
+{
+    p2pi_door *self = *door;
+
+    if (self == NULL)
+        return;
+    if (self->guard != NULL)
+        zmq_socket_monitor(self->router, NULL, 0);
+    if (self->router != NULL)
+        zmq_close(self->router);
+    if (self->context != NULL)
+        zmq_ctx_shutdown(self->context);
+    p2pi_guard_stop(&self->guard);
+    p2pi_zap_stop(&self->zap);
+    while (self->context != NULL && zmq_ctx_term(self->context) != 0 && errno == EINTR)
+        continue;
+    for (size_t i = 0; i < self->count; i++)
+        p2pi_tunnel_close(&self->tunnels[i], LINGER);
+    free(self);
+    *door = NULL;
+}
+
+int
+p2pi_door_trouble(p2pi_door *self, char *line, size_t cap)
+{
+    return self->count > 0 && p2pi_tunnel_trouble(self->tunnels[0], line, cap);
+}
+
+/* No ticket is printed for a dead relay. */
+static p2p_status
+reach_relay(p2pi_door *self)
+{
+    const double until = p2pi_clock() + RELAY_PATIENCE;
+    char line[512];
+
+    while (!p2pi_tunnel_is_waiting(self->tunnels[0]) && p2pi_clock() < until) {
+        if (p2pi_door_trouble(self, line, sizeof line))
+            return p2p_fail(P2P_EIO, "%s", line);
+        poll(NULL, 0, 10);
+    }
+    return p2pi_clock() < until ? P2P_OK : p2p_fail(P2P_EIO, "%s does not answer: check the relay", self->address);
+}
+
+p2p_status
+p2pi_door_expect(p2pi_door *self, const uint8_t secret[P2PI_SECRET_BYTES])
+{
+    p2pi_way way = { .endpoint = self->address, .side = 0 };
+    p2p_status st;
+
+    if (!p2pi_endpoint_is_relay(self->address))
+        return P2P_OK;
+    p2pi_ticket_token(secret, way.token);
+    st = p2pi_zmq_connect(&self->tunnels[self->count++], self->router, &way);
+    return st == P2P_OK && self->count == 1 ? reach_relay(self) : st;
+}
+
+/* The name from ZAP is a rank and the key. */
+static void
+describe(const p2pi_door *self, zmq_msg_t *body, p2pi_delivery *out)
+{
+    const char *user = zmq_msg_gets(body, "User-Id"), *address = zmq_msg_gets(body, "Peer-Address");
+    const char *key = user != NULL ? strchr(user, ' ') : NULL;
+
+    snprintf(out->key, sizeof out->key, "%s", key != NULL ? key + 1 : "");
+    snprintf(out->address, sizeof out->address, "%s", address != NULL && self->guard != NULL ? address : "");
+    out->from.fd = zmq_msg_get(body, ZMQ_SRCFD);
+    out->len = zmq_msg_size(body) <= sizeof out->bytes ? zmq_msg_size(body) : 0;
+    memcpy(out->bytes, zmq_msg_data(body), out->len);
+}
+
+int
+p2pi_door_receive(p2pi_door *self, p2pi_delivery *out, int milliseconds)
+{
+    zmq_pollitem_t item = { .socket = self->router, .events = ZMQ_POLLIN };
+    zmq_msg_t id, body;
+    int received;
+
+    if (zmq_poll(&item, 1, milliseconds) <= 0)
+        return 0;
+    zmq_msg_init(&id);
+    zmq_msg_init(&body);
+    if ((received = p2pi_zmq_take(self->router, &id) && p2pi_zmq_take(self->router, &body))) {
+        out->from.len = zmq_msg_size(&id) <= sizeof out->from.id ? zmq_msg_size(&id) : 0;
+        memcpy(out->from.id, zmq_msg_data(&id), out->from.len);
+        describe(self, &body, out);
+        if (zmq_msg_more(&body))
+            p2pi_zmq_skip(self->router);
+    }
+    zmq_msg_close(&id);
+    zmq_msg_close(&body);
+    return received;
+}
+
+static int
+send_frame(p2pi_door *self, const uint8_t *bytes, size_t len, int flags)
+{
+    int sent;
+
+    do
+        sent = zmq_send(self->router, bytes, len, ZMQ_DONTWAIT | flags);
+    while (sent < 0 && errno == EINTR);
+    return sent >= 0;
+}
+
+void
+p2pi_door_send(p2pi_door *self, const p2pi_caller *to, const p2pi_reply *reply)
+{
+    size_t len;
+    uint8_t *bytes = p2pi_reply_encode(reply, &len);
+
+    if (bytes != NULL && send_frame(self, to->id, to->len, ZMQ_SNDMORE))
+        send_frame(self, bytes, len, 0);
+    free(bytes);
+}
+
+size_t
+p2pi_door_sweep(p2pi_door *self, int (*keeps)(const void *user, int fd), const void *user)
+{
+    const size_t before = self->accepted;
+
+    if (self->guard == NULL)
+        return 0;
+    p2pi_guard_close(self->guard, keeps, user);
+    self->accepted = p2pi_guard_accepted(self->guard);
+    return self->accepted - before;
+}

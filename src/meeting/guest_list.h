@@ -1,0 +1,63 @@
+/*
+ * The tickets and the guests of an invitation. It has no socket and no clock.
+ *
+ * The first valid knock with a ticket binds its place to the key of the guest. A place that is free again gets a new
+ * ticket. So does the place of a silent guest, which keeps the place if it returns before that ticket is used.
+ */
+#ifndef P2PI_GUEST_LIST_H
+#define P2PI_GUEST_LIST_H
+
+#include "meeting/door.h"
+
+#include <p2popt/meeting.h>
+
+/** An invitation ends after it has replaced this number of tickets. */
+enum { P2PI_SPARE_TICKETS = 100 };
+
+typedef struct {
+    uint8_t secret[P2PI_SECRET_BYTES];
+    size_t rank;
+    double expiry;
+    p2pi_refusal fate; /* P2PI_ADMITTED: it is unused and valid */
+} p2pi_issued_ticket;
+
+typedef struct {
+    uint64_t serial;  /* of the arrival, from 1. 0: the place is free */
+    p2pi_knock knock; /* the latest one */
+    p2pi_caller caller;
+    double heard;
+    int is_approved, is_absent;
+    p2pi_issued_ticket *used, *open; /* each may be NULL */
+} p2pi_place;
+
+/** Set the first five members, and zero the others. */
+typedef struct {
+    const p2p_meeting *meeting; /* for its log and its lifetime */
+    p2p_card *cards;            /* of all nodes. Those of free places are zeroed */
+    size_t first, nodes;        /* the guests have the ranks from `first` on */
+    const uint8_t *secret;      /* that all guests share, and with which they state their ranks. NULL: tickets */
+
+    p2pi_place *places; /* by rank */
+    p2pi_issued_ticket *tickets;
+    size_t issued;
+    uint64_t arrivals;
+} p2pi_guest_list;
+
+/** P2P_ENOMEM. Close the list also after an error. */
+p2p_status p2pi_guest_list_open(p2pi_guest_list *self);
+void p2pi_guest_list_close(p2pi_guest_list *self);
+
+/** Record the knock of a guest that has proved the key of its card. Its rank is set unless it is refused. */
+p2pi_refusal p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank);
+/** Free a place. Later knocks with its ticket get this refusal. */
+void p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_refusal refusal);
+/** Find the silent guests and the expired tickets. */
+void p2pi_guest_list_review(p2pi_guest_list *self, double now);
+
+/** Make the next ticket that a place needs. *out is NULL if none does. P2P_EREFUSED: no spare ticket is left. */
+p2p_status p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticket **out);
+
+/** The words for a guest in the log, such as "node 2 (bonn)". */
+p2p_node_label p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank);
+
+#endif

@@ -1,0 +1,15 @@
+libcore_la_SOURCES += \
+	%D%/base32.c %D%/base32.h \
+	%D%/door.c %D%/door.h \
+	%D%/guest_list.c %D%/guest_list.h \
+	%D%/invite.c \
+	%D%/join.c \
+	%D%/meeting_code.c %D%/meeting_code.h \
+	%D%/meeting_log.c %D%/meeting_log.h \
+	%D%/meeting_message.c %D%/meeting_message.h \
+	%D%/offer.c %D%/offer.h \
+	%D%/own_card.c %D%/own_card.h \
+	%D%/reception.c %D%/reception.h \
+	%D%/secret_meeting.c %D%/secret_meeting.h \
+	%D%/ticket.c %D%/ticket.h \
+	%D%/visit.c %D%/visit.h

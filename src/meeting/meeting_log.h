@@ -1,0 +1,16 @@
+/* The callbacks of the program that both sides of a meeting use. */
+#ifndef P2PI_MEETING_LOG_H
+#define P2PI_MEETING_LOG_H
+
+#include <p2popt/meeting.h>
+
+enum { P2PI_MEETING_WARNING = 1, P2PI_MEETING_NOTICE = 2 };
+
+void p2pi_meeting_log(const p2p_meeting *meeting, int level, const char *format, ...) P2P_PRINTF(3, 4);
+/** Log the members and the swarm code. */
+void p2pi_meeting_log_swarm(const p2p_meeting *meeting, const p2p_swarm *swarm);
+
+/** Returns the status of on_wait. */
+p2p_status p2pi_meeting_wait(const p2p_meeting *meeting);
+
+#endif

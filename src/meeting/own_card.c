@@ -1,0 +1,147 @@
+#include "meeting/own_card.h"
+
+#include "base/host.h"
+#include "base/sized.h"
+#include "meeting/meeting_log.h"
+#include "meeting/ticket.h"
+#include "swarm/card_text.h"
+#include "transport/dial/dial.h"
+#include "transport/endpoint.h"
+#include "transport/listener.h"
+#include "transport/zmq/zmq_socket.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { FIRST_PORT = 5600, PORTS = 100, ENDPOINT_SIZE = 300 };
+
+p2p_status
+p2pi_meeting_read(p2p_meeting *out, const p2p_meeting *given)
+{
+    const p2p_status st =
+        p2pi_sized_read("p2p_meeting", given, P2PI_SIZE_WITH(p2p_meeting, listen_fd), out, sizeof *out);
+
+    out->listen_fd = 0;
+    if (st != P2P_OK)
+        return st;
+    if (out->identity == NULL)
+        return p2p_fail(P2P_EINVAL, "p2p_meeting: identity is NULL: expected the key pair of this site");
+    return sodium_init() >= 0 ? p2pi_zmq_check_identity(out->identity) : p2p_fail(P2P_EIO, "libsodium cannot start");
+}
+
+p2p_status
+p2pi_meeting_conclude(p2p_meeting *given, const p2p_meeting *self, p2p_swarm **swarm, p2p_status status)
+{
+    given->listen_fd = status == P2P_OK ? self->listen_fd : 0;
+    if (status == P2P_OK)
+        p2pi_meeting_log_swarm(self, *swarm);
+    else
+        p2p_swarm_destroy(swarm);
+    if (status != P2P_OK && self->listen_fd > 0)
+        close(self->listen_fd);
+    return status;
+}
+
+/* Returns 0 if the host has no port, and gets the default. An IPv6 address may lack its brackets. */
+static int
+complete(const char *host, char endpoint[ENDPOINT_SIZE])
+{
+    const char *colon = strrchr(host, ':');
+    const int is_bare = host[0] != '[' && colon != strchr(host, ':');
+    const int has_port = colon != NULL && !is_bare && strchr(colon, ']') == NULL;
+
+    if (has_port)
+        snprintf(endpoint, ENDPOINT_SIZE, "tcp://%s", host);
+    else
+        snprintf(endpoint, ENDPOINT_SIZE, is_bare ? "tcp://[%s]:%d" : "tcp://%s:%d", host, FIRST_PORT);
+    return has_port;
+}
+
+static p2p_status
+listen_as(p2p_meeting *m, const char *host, char endpoint[ENDPOINT_SIZE])
+{
+    const int has_port = complete(host, endpoint);
+    p2p_status st;
+
+    if (!p2pi_ticket_is_address(endpoint) || strncmp(endpoint, "tcp://0.0.0.0:", 14) == 0 ||
+        strncmp(endpoint, "tcp://[::]:", 11) == 0)
+        return p2p_fail(P2P_EINVAL,
+                        "host \"%.80s\": expected HOST[:PORT] at which the others reach this site, or nat", host);
+    if (m->listen != NULL && !(strncmp(m->listen, "tcp://", 6) == 0 && p2pi_endpoint_is(m->listen)))
+        return p2p_fail(P2P_EINVAL, "listen \"%.80s\": expected tcp://ADDRESS:PORT", m->listen);
+    st = m->listen != NULL ? p2pi_listener_bind(&m->listen_fd, m->listen, 1)
+                           : p2pi_listener_bind(&m->listen_fd, endpoint, has_port ? 1 : PORTS);
+    if (st == P2P_OK && !has_port)
+        snprintf(strrchr(endpoint, ':'), 8, ":%u", p2pi_listener_port(m->listen_fd));
+    return st;
+}
+
+/* Only a ticket that names this machine leads to a loopback address. */
+static p2p_status
+guess_host(char host[P2PI_ADDRESS_TEXT], const char *address)
+{
+    char inviter[256] = "";
+    p2p_status st;
+
+    if (address != NULL && p2pi_endpoint_is_local(address)) {
+        strcpy(host, strchr(address, '[') != NULL ? "[::1]" : "127.0.0.1");
+        return P2P_OK;
+    }
+    if (address != NULL) {
+        const int brackets = address[6] == '[';
+
+        snprintf(inviter, sizeof inviter, "%.*s", (int)(strrchr(address, ':') - address) - 6 - 2 * brackets,
+                 address + 6 + brackets);
+    }
+    if ((st = p2pi_own_address(host, NULL, address != NULL ? inviter : NULL)) == P2P_OK &&
+        strncmp(host, "127.", 4) == 0)
+        return p2p_fail(P2P_EIO, "this machine has no address in a network: connect it, or give the host 127.0.0.1 "
+                                 "if all sites run here");
+    return st;
+}
+
+/* A guest that needs a proxy to reach the inviter is not in its network. */
+static p2p_status
+find_endpoint(p2p_meeting *m, const char *address, char endpoint[ENDPOINT_SIZE])
+{
+    char host[P2PI_ADDRESS_TEXT];
+    p2pi_dial dial;
+    p2p_status st;
+
+    if (m->host != NULL && strcmp(m->host, "nat") != 0)
+        return listen_as(m, m->host, endpoint);
+    if (address != NULL && (st = p2pi_dial_plan(&dial, &(p2pi_way){ .endpoint = address })) != P2P_OK)
+        return st;
+    if (m->host != NULL || (address != NULL && p2pi_dial_is_needed(&dial))) {
+        strcpy(endpoint, p2pi_endpoint_is_relay(address) ? address : "nat");
+        return m->listen == NULL ? P2P_OK
+                                 : p2p_fail(P2P_EINVAL,
+                                            "listen %.80s does nothing at a site with the endpoint %s: "
+                                            "expected a host too",
+                                            m->listen, endpoint);
+    }
+    if ((st = guess_host(host, address)) == P2P_OK && (st = listen_as(m, host, endpoint)) == P2P_OK)
+        p2pi_meeting_log(m, P2PI_MEETING_NOTICE,
+                         "guessing that the others reach this site at %s; if not, give a host or use a relay",
+                         endpoint);
+    return st;
+}
+
+p2p_status
+p2pi_own_card(p2p_card *out, p2p_meeting *meeting, const char *address)
+{
+    char endpoint[ENDPOINT_SIZE], machine[256] = "";
+    const p2p_status st = find_endpoint(meeting, address, endpoint);
+
+    if (st != P2P_OK)
+        return st;
+    if (meeting->name != NULL)
+        return p2pi_card_make(out, meeting->name, endpoint, meeting->identity);
+    gethostname(machine, sizeof machine - 1);
+    machine[strcspn(machine, ".")] = '\0';
+    if (p2pi_card_make(out, machine, endpoint, meeting->identity) == P2P_OK)
+        return P2P_OK;
+    return p2pi_card_make(out, NULL, endpoint, meeting->identity);
+}

@@ -1,0 +1,349 @@
+#include "meeting/visit.h"
+
+#include "base/clock.h"
+#include "base/fail.h"
+#include "meeting/meeting_log.h"
+#include "transport/endpoint.h"
+#include "transport/zmq/zmq_socket.h"
+#include "transport/zmq/zmq_tunnel.h"
+
+#include <errno.h>
+#include <p2popt/units.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { TICK = 50 /* milliseconds */, REPLY_LIMIT = P2PI_MEETING_NODES_MAX * P2PI_CARD_TEXT, BATCH = 64 };
+/* Seconds: between two knocks, until the first reply, between two replies, and until the door closes. */
+enum { PERIOD = 1, FIRST_REPLY = 10, PATIENCE = 120, FAREWELL = 2 };
+
+typedef struct {
+    const p2pi_visit *config;
+    const p2p_meeting *meeting;
+    const char *address;
+    void *context, *dealer, *monitor;
+    p2pi_tunnel *tunnel;
+    p2pi_knock knock;
+    double began, knocked, heard; /* heard: 0 before the first reply */
+    double failing_since;         /* of the handshakes. 0: the last one has not failed */
+    int is_connected, is_unwelcome, misses_inviter;
+    char *offer; /* NULL: none yet */
+    int was_asked;
+    size_t rank, nodes, ready;
+    p2p_card *cards;
+} visit;
+
+/* ---- the connection */
+
+/* The ranks of a cluster ignore its proxy. */
+static p2p_status
+connect_to_door(visit *self)
+{
+    const p2pi_ticket *ticket = self->config->ticket;
+    p2pi_way way = { .endpoint = ticket->address, .side = 1, .direct = self->config->nodes > 0 };
+    const p2p_status st = p2pi_zmq_context(&self->context, 8, 18);
+
+    if (st != P2P_OK)
+        return st;
+    self->dealer = p2pi_zmq_socket(self->context, ZMQ_DEALER, ticket->address, REPLY_LIMIT, 0.5);
+    if (self->dealer == NULL || !p2pi_zmq_limit(self->dealer, 0, P2PI_MEETING_SILENCE) ||
+        !p2pi_zmq_set(self->dealer, ZMQ_IMMEDIATE, 1) ||
+        !p2pi_zmq_set_identity(self->dealer, self->meeting->identity) ||
+        zmq_setsockopt(self->dealer, ZMQ_CURVE_SERVERKEY, ticket->key, sizeof ticket->key) != 0 ||
+        !p2pi_zmq_monitor(&self->monitor, self->context, self->dealer, ZMQ_EVENT_ALL))
+        return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", ticket->address, zmq_strerror(zmq_errno()));
+    p2pi_ticket_token(ticket->secret, way.token);
+    return p2pi_zmq_connect(&self->tunnel, self->dealer, &way);
+}
+
+static void
+disconnect(visit *self)
+{
+    if (self->monitor != NULL) {
+        zmq_socket_monitor(self->dealer, NULL, 0);
+        zmq_close(self->monitor);
+    }
+    if (self->dealer != NULL)
+        zmq_close(self->dealer);
+    while (self->context != NULL && zmq_ctx_term(self->context) != 0 && errno == EINTR)
+        continue;
+    p2pi_tunnel_close(&self->tunnel, 0.5);
+}
+
+static void
+take_events(visit *self)
+{
+    for (int event, value; (event = p2pi_zmq_event(self->monitor, &value)) != 0;) {
+        if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED || event == ZMQ_EVENT_DISCONNECTED)
+            self->is_connected = event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+        if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED)
+            self->failing_since = self->knocked = 0;
+        if ((event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL || event == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL) &&
+            self->failing_since == 0)
+            self->failing_since = p2pi_clock();
+        self->is_unwelcome |= event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
+    }
+}
+
+static void
+knock(visit *self)
+{
+    uint8_t bytes[P2PI_KNOCK_MAX];
+
+    if (p2pi_zmq_has(self->dealer, ZMQ_POLLOUT) &&
+        zmq_send(self->dealer, bytes, p2pi_knock_encode(&self->knock, bytes), ZMQ_DONTWAIT) >= 0)
+        self->knocked = p2pi_clock();
+    sodium_memzero(bytes, sizeof bytes);
+}
+
+static void
+take_stance(visit *self, p2pi_stance stance)
+{
+    self->knock.stance = stance;
+    self->knocked = 0;
+    knock(self);
+}
+
+static void
+await_news(visit *self)
+{
+    zmq_pollitem_t items[] = { { self->dealer, 0, ZMQ_POLLIN, 0 }, { self->monitor, 0, ZMQ_POLLIN, 0 } };
+
+    zmq_poll(items, 2, TICK);
+    take_events(self);
+    if (p2pi_clock() - self->knocked >= PERIOD)
+        knock(self);
+}
+
+/* ---- replies */
+
+static p2p_status
+take_offer(visit *self, const p2pi_reply *reply)
+{
+    uint8_t digest[P2PI_OFFER_DIGEST];
+
+    p2pi_offer_digest(reply->text, reply->nodes, digest);
+    if (memcmp(digest, self->knock.offer, sizeof digest) == 0)
+        return P2P_OK;
+    if (self->offer != NULL)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "the inviter has changed the settings");
+    free(self->offer);
+    if ((self->offer = strndup(reply->text.at, reply->text.len)) == NULL)
+        return p2pi_fail_memory("meeting", reply->text.len);
+    memcpy(self->knock.offer, digest, sizeof digest);
+    self->rank = reply->rank;
+    self->nodes = reply->nodes;
+    self->was_asked = 0;
+    self->knock.stance = P2PI_GUEST_WAITS;
+    return P2P_OK;
+}
+
+static int
+is_own(const visit *self, const p2p_card *card)
+{
+    const p2pi_visit *c = self->config;
+
+    return strcmp(card->public_key, c->card.public_key) == 0 && strcmp(card->signing_key, c->card.signing_key) == 0 &&
+           strcmp(card->endpoint, c->card.endpoint) == 0 &&
+           (c->nodes == 0 || (c->nodes == self->nodes && c->rank == self->rank));
+}
+
+static p2p_status
+take_cards(visit *self, const p2pi_reply *reply)
+{
+    p2p_status st;
+
+    if (self->knock.stance != P2PI_GUEST_AGREES)
+        return p2p_fail(P2P_EPROTO, "the inviter starts the swarm, but this site has not agreed");
+    if ((self->cards = calloc(self->nodes, sizeof *self->cards)) == NULL)
+        return p2pi_fail_memory("meeting", self->nodes * sizeof *self->cards);
+    if ((st = p2pi_cards_parse(self->cards, self->nodes, reply->text)) != P2P_OK)
+        return p2pi_fail_context(st, "the members from %s", self->address);
+    if (!is_own(self, &self->cards[self->rank]))
+        return p2p_fail(P2P_EPROTO, "the members from %s do not include this site as node %zu", self->address,
+                        self->rank);
+    return P2P_OK;
+}
+
+static void
+take_progress(visit *self, const p2pi_reply *reply)
+{
+    if (self->knock.stance == P2PI_GUEST_AGREES && reply->number != self->ready && reply->number > 1 &&
+        reply->number < reply->nodes)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%zu of %zu sites are ready: waiting for the others",
+                         self->ready = reply->number, reply->nodes);
+}
+
+static p2p_status
+take_reply(visit *self, zmq_msg_t *message)
+{
+    p2pi_reply reply;
+    const p2p_status st = p2pi_reply_decode(&reply, zmq_msg_data(message), zmq_msg_size(message));
+
+    if (st != P2P_OK)
+        return st;
+    if (self->misses_inviter)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "the inviter answers again");
+    self->misses_inviter = 0;
+    self->heard = p2pi_clock();
+    switch (reply.kind) {
+    case P2PI_REPLY_OFFER:
+        return take_offer(self, &reply);
+    case P2PI_REPLY_CARDS:
+        return take_cards(self, &reply);
+    case P2PI_REPLY_REFUSAL:
+        return p2p_fail(P2P_EREFUSED, "%s: %s", p2pi_refusal_reason((p2pi_refusal)reply.number),
+                        p2pi_refusal_remedy((p2pi_refusal)reply.number));
+    default:
+        take_progress(self, &reply);
+        return P2P_OK;
+    }
+}
+
+static p2p_status
+receive(visit *self)
+{
+    p2p_status st = P2P_OK;
+    zmq_msg_t message;
+
+    zmq_msg_init(&message);
+    for (int i = 0; i < BATCH && st == P2P_OK && self->cards == NULL && p2pi_zmq_take(self->dealer, &message); i++)
+        st = take_reply(self, &message);
+    zmq_msg_close(&message);
+    return st;
+}
+
+static p2p_status
+consider(visit *self)
+{
+    const p2pi_visit *c = self->config;
+    p2p_status st;
+
+    if (self->offer == NULL || self->knock.stance != P2PI_GUEST_WAITS)
+        return P2P_OK;
+    st = c->consider(c->user, self->offer, self->rank, self->nodes, self->was_asked);
+    self->was_asked = 1;
+    if (st == P2P_ETIMEDOUT)
+        return P2P_OK;
+    take_stance(self, st == P2P_OK ? P2PI_GUEST_AGREES : P2PI_GUEST_DECLINES);
+    return st;
+}
+
+/* ---- silence */
+
+/* Rank 0 may start long after the other ranks. */
+static p2p_status
+check_rank_0(const visit *self, double now)
+{
+    if (self->failing_since > 0 && self->heard == 0 && now - self->failing_since > FIRST_REPLY)
+        return p2p_fail(P2P_EREFUSED, "%s does not accept the secret: expected rank 0 there, with the same secret",
+                        self->address);
+    if (now - self->began < self->config->seconds)
+        return P2P_OK;
+    return p2p_fail(P2P_ETIMEDOUT, "%s: %s after %s: check the %s, or raise connect-timeout", self->address,
+                    self->heard > 0 ? "ranks are missing" : "rank 0 does not answer",
+                    p2p_quantity_format(P2P_TIME, self->config->seconds).s,
+                    self->heard > 0 ? "log of rank 0" : "address");
+}
+
+static p2p_status
+check_first_contact(const visit *self, double now)
+{
+    char trouble[512];
+
+    if (p2pi_tunnel_trouble(self->tunnel, trouble, sizeof trouble))
+        return p2p_fail(P2P_EIO, "%s", trouble);
+    if (now - self->began < FIRST_REPLY || (self->is_connected && now - self->began < PATIENCE))
+        return P2P_OK;
+    if (self->failing_since > 0)
+        return p2p_fail(P2P_EREFUSED,
+                        "the ticket does not belong to the program at %s: ask the inviter for a new one",
+                        self->address);
+    if (p2pi_endpoint_is_relay(self->address))
+        return p2p_fail(P2P_ETIMEDOUT,
+                        "no inviter waits for this ticket at %s: it has been used, or the invitation has ended",
+                        self->address);
+    return p2p_fail(P2P_ETIMEDOUT,
+                    "no inviter answers at %s: check that p2popt invite still runs, and that this site can reach the "
+                    "port. Otherwise the inviter needs --host or --relay",
+                    self->address);
+}
+
+/* After the meeting, the node of the inviter has its port and its key, and refuses strangers. */
+static p2p_status
+check_inviter(visit *self)
+{
+    const double now = p2pi_clock();
+
+    if (self->config->nodes > 0)
+        return check_rank_0(self, now);
+    if (self->is_unwelcome)
+        return p2p_fail(P2P_EREFUSED, "the ticket has been used or is void: the swarm at %s runs already",
+                        self->address);
+    if (self->heard == 0)
+        return check_first_contact(self, now);
+    if (now - self->heard > PATIENCE)
+        return p2p_fail(P2P_ETIMEDOUT, "the inviter at %s has not answered for %d seconds: ask for a new ticket",
+                        self->address, PATIENCE);
+    if (now - self->heard > P2PI_MEETING_SILENCE && !self->misses_inviter) {
+        self->misses_inviter = 1;
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "the inviter at %s does not answer: waiting %d seconds",
+                         self->address, PATIENCE);
+    }
+    return P2P_OK;
+}
+
+/* ---- the whole visit */
+
+/* The node of the guest should not find the door at the port of the inviter. */
+static void
+await_closed_door(visit *self)
+{
+    const double until = p2pi_clock() + FAREWELL;
+
+    take_stance(self, P2PI_GUEST_HAS_CARDS);
+    while (self->is_connected && p2pi_clock() < until) {
+        await_news(self);
+        p2pi_zmq_skip(self->dealer);
+    }
+}
+
+static p2p_status
+await_cards(visit *self)
+{
+    p2p_status st;
+
+    do {
+        await_news(self);
+        if ((st = receive(self)) != P2P_OK || self->cards != NULL)
+            break;
+    } while ((st = check_inviter(self)) == P2P_OK && (st = p2pi_meeting_wait(self->meeting)) == P2P_OK &&
+             (st = consider(self)) == P2P_OK);
+    if (st == P2P_OK)
+        await_closed_door(self);
+    else if (self->heard > 0 && self->knock.stance != P2PI_GUEST_DECLINES)
+        take_stance(self, P2PI_GUEST_LEAVES);
+    return st;
+}
+
+p2p_status
+p2pi_visit_run(const p2pi_visit *c, p2p_card **cards)
+{
+    visit self = { .config = c,
+                   .meeting = c->meeting,
+                   .address = c->ticket->address,
+                   .knock = { .rank = c->rank, .nodes = c->nodes, .card = c->card },
+                   .began = p2pi_clock() };
+    p2p_status st;
+
+    memcpy(self.knock.secret, c->ticket->secret, sizeof self.knock.secret);
+    if ((st = connect_to_door(&self)) == P2P_OK)
+        st = await_cards(&self);
+    disconnect(&self);
+    sodium_memzero(&self.knock, sizeof self.knock);
+    free(self.offer);
+    *cards = st == P2P_OK ? self.cards : NULL;
+    if (st != P2P_OK)
+        free(self.cards);
+    return st;
+}

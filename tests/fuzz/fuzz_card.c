@@ -1,0 +1,70 @@
+/* Cards, and the messages of a meeting that carry them. What is read is printable, and is written as the same bytes. */
+#include "base/text.h"
+#include "meeting/meeting_message.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { NODES = 4 };
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
+
+static void
+require_same(const void *written, size_t written_len, const void *bytes, size_t len)
+{
+    if (written == NULL || written_len != len || memcmp(written, bytes, len) != 0)
+        abort();
+}
+
+static void
+try_card(const uint8_t *bytes, size_t len)
+{
+    char text[P2PI_CARD_TEXT];
+    p2p_card card;
+
+    if (p2pi_card_parse(&card, (const char *)bytes, len) != P2P_OK)
+        return;
+    p2pi_card_format(&card, text);
+    require_same(text, strlen(text), bytes, len);
+    if (!p2pi_text_is_printable(text) || strncmp(card.endpoint, "ipc", 3) == 0)
+        abort();
+}
+
+static void
+try_knock(const uint8_t *bytes, size_t len)
+{
+    uint8_t written[P2PI_KNOCK_MAX];
+    p2pi_knock knock;
+
+    if (p2pi_knock_decode(&knock, bytes, len) == P2P_OK)
+        require_same(written, p2pi_knock_encode(&knock, written), bytes, len);
+}
+
+static void
+try_reply(const uint8_t *bytes, size_t len)
+{
+    p2p_card cards[NODES];
+    p2pi_reply reply;
+    char *text;
+
+    if (p2pi_reply_decode(&reply, bytes, len) != P2P_OK)
+        return;
+    if (reply.kind == P2PI_REPLY_REFUSAL && p2pi_refusal_reason((p2pi_refusal)reply.number) == NULL)
+        abort();
+    if (reply.nodes > NODES || p2pi_cards_parse(cards, reply.nodes, reply.text) != P2P_OK ||
+        (text = p2pi_cards_format(cards, reply.nodes)) == NULL)
+        return;
+    require_same(text, strlen(text), reply.text.at, reply.text.len);
+    free(text);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
+{
+    try_card(bytes, len);
+    try_knock(bytes, len);
+    try_reply(bytes, len);
+    if (!p2pi_text_is_printable(p2p_last_error()))
+        abort();
+    return 0;
+}

@@ -1,0 +1,155 @@
+#include "meeting/guest_list.h"
+#include "runner.h"
+
+#include <stdio.h>
+
+static const p2p_meeting meeting = { .lifetime = 100 };
+static p2p_card cards[3];
+static p2pi_guest_list list;
+
+static void
+open_list(void)
+{
+    memset(cards, 0, sizeof cards);
+    cards[0] = (p2p_card){ "site", "tcp://inviter:1", "inviter", "" };
+    list = (p2pi_guest_list){ .meeting = &meeting, .cards = cards, .first = 1, .nodes = 3 };
+    ck_ok(p2pi_guest_list_open(&list));
+}
+
+static void
+close_list(void)
+{
+    p2pi_guest_list_close(&list);
+}
+
+/* Returns NULL if no place needs a ticket. */
+static const uint8_t *
+issue(double now)
+{
+    const p2pi_issued_ticket *ticket;
+
+    p2pi_guest_list_review(&list, now);
+    ck_ok(p2pi_guest_list_issue(&list, now, &ticket));
+    return ticket != NULL ? ticket->secret : NULL;
+}
+
+/* The key of a guest is also its host. */
+static p2pi_refusal
+knock_as(size_t rank, size_t nodes, const char *key, const uint8_t *secret, double now)
+{
+    p2pi_knock knock = { .rank = rank, .nodes = nodes, .card = { .name = "site" } };
+
+    memcpy(knock.secret, secret, sizeof knock.secret);
+    snprintf(knock.card.public_key, sizeof knock.card.public_key, "%s", key);
+    snprintf(knock.card.endpoint, sizeof knock.card.endpoint, "tcp://%s:1", key);
+    return p2pi_guest_list_admit(&list, &knock, now, &rank);
+}
+
+static p2pi_refusal
+knock(const char *key, const uint8_t *secret, double now)
+{
+    return knock_as(0, 0, key, secret, now);
+}
+
+START_TEST(a_ticket_works_once)
+{
+    const uint8_t *first = issue(0), *second = issue(0);
+
+    ck_assert_ptr_null(issue(0));
+    ck_assert_int_eq(knock("thief", (const uint8_t *)"0123456789abcdef", 1), P2PI_REFUSED_UNKNOWN);
+    ck_assert_int_eq(knock("b", second, 1), P2PI_ADMITTED);
+    ck_assert_int_eq(knock("thief", second, 2), P2PI_REFUSED_USED);
+    ck_assert_int_eq(knock("b", second, 3), P2PI_ADMITTED);
+    ck_assert_int_eq(knock("b", first, 3), P2PI_REFUSED_DUPLICATE);
+    ck_assert_int_eq(knock("a", first, 4), P2PI_ADMITTED);
+    ck_assert_str_eq(cards[1].public_key, "a");
+    ck_assert_str_eq(cards[2].public_key, "b");
+    ck_assert_str_eq(cards[2].name, "site-2");
+}
+END_TEST
+
+START_TEST(the_inviter_enforces_the_expiry)
+{
+    const uint8_t *first = issue(0), *second = issue(0);
+
+    ck_assert_int_eq(knock("a", first, 99), P2PI_ADMITTED);
+    ck_assert_int_eq(knock("b", second, 100), P2PI_REFUSED_EXPIRED);
+    ck_assert_int_eq(knock("a", first, 101), P2PI_ADMITTED);
+    ck_assert_int_eq(knock("b", issue(101), 102), P2PI_ADMITTED);
+    ck_assert_int_eq(knock("c", second, 102), P2PI_REFUSED_EXPIRED);
+}
+END_TEST
+
+START_TEST(a_refused_guest_cannot_try_again)
+{
+    const uint8_t *ticket = issue(0);
+
+    ck_assert_int_eq(knock("thief", ticket, 1), P2PI_ADMITTED);
+    p2pi_guest_list_remove(&list, 1, P2PI_REFUSED_BY_INVITER);
+    ck_assert_int_eq(knock("thief", ticket, 2), P2PI_REFUSED_BY_INVITER);
+    ck_assert_int_eq(knock("a", issue(2), 3), P2PI_ADMITTED);
+    ck_assert_str_eq(cards[1].public_key, "a");
+}
+END_TEST
+
+START_TEST(a_silent_guest_keeps_its_place_until_the_new_ticket_is_used)
+{
+    const uint8_t *ticket = issue(0), *spare;
+
+    issue(0);
+    ck_assert_int_eq(knock("a", ticket, 1), P2PI_ADMITTED);
+    list.places[1].is_approved = 1;
+    ck_assert_ptr_null(issue(1 + P2PI_MEETING_SILENCE));
+    ck_assert_ptr_nonnull(spare = issue(20));
+    ck_assert_int_eq(knock("a", ticket, 21), P2PI_ADMITTED);
+    ck_assert(list.places[1].is_approved);
+    ck_assert_int_eq(knock("b", spare, 22), P2PI_REFUSED_WITHDRAWN);
+    ck_assert_int_eq(knock("b", issue(40), 41), P2PI_ADMITTED);
+    ck_assert(!list.places[1].is_approved);
+    ck_assert_int_eq(knock("a", ticket, 42), P2PI_REFUSED_WITHDRAWN);
+}
+END_TEST
+
+START_TEST(the_number_of_tickets_is_limited)
+{
+    const p2pi_issued_ticket *ticket;
+
+    for (int i = 0; i < 2 + P2PI_SPARE_TICKETS; i++)
+        ck_assert_ptr_nonnull(issue(200.0 * i));
+    ck_fails(p2pi_guest_list_issue(&list, 1e6, &ticket), P2P_EREFUSED, "invite again");
+}
+END_TEST
+
+START_TEST(ranks_that_share_a_secret_state_their_places)
+{
+    const uint8_t *secret = list.secret = (const uint8_t *)"0123456789abcdef";
+
+    ck_assert_ptr_null(issue(0));
+    ck_assert_int_eq(knock_as(2, 3, "a", (const uint8_t *)"0123456789abcdeg", 0), P2PI_REFUSED_UNKNOWN);
+    ck_assert_int_eq(knock_as(2, 4, "a", secret, 0), P2PI_REFUSED_NODES);
+    ck_assert_int_eq(knock_as(0, 3, "a", secret, 0), P2PI_REFUSED_RANK);
+    ck_assert_int_eq(knock_as(3, 3, "a", secret, 0), P2PI_REFUSED_RANK);
+    ck_assert_int_eq(knock_as(2, 3, "a", secret, 0), P2PI_ADMITTED);
+    ck_assert_int_eq(knock_as(2, 3, "b", secret, 1), P2PI_REFUSED_RANK);
+    ck_assert_ptr_null(issue(20));
+    ck_assert_int_eq(knock_as(2, 3, "restarted", secret, 20), P2PI_ADMITTED);
+    ck_assert_str_eq(cards[2].public_key, "restarted");
+}
+END_TEST
+
+Suite *
+guest_list_suite(void)
+{
+    Suite *s = suite_create("guest_list");
+    TCase *tc = tcase_create("guest_list");
+
+    tcase_add_checked_fixture(tc, open_list, close_list);
+    tcase_add_test(tc, a_ticket_works_once);
+    tcase_add_test(tc, the_inviter_enforces_the_expiry);
+    tcase_add_test(tc, a_refused_guest_cannot_try_again);
+    tcase_add_test(tc, a_silent_guest_keeps_its_place_until_the_new_ticket_is_used);
+    tcase_add_test(tc, the_number_of_tickets_is_limited);
+    tcase_add_test(tc, ranks_that_share_a_secret_state_their_places);
+    suite_add_tcase(s, tc);
+    return s;
+}
