@@ -18,6 +18,7 @@ p2poptinclude_HEADERS += \
 	include/p2popt/node.h \
 	include/p2popt/objective.h \
 	include/p2popt/option.h \
+	include/p2popt/pace.h \
 	include/p2popt/problem.h \
 	include/p2popt/random.h \
 	include/p2popt/reading.h \

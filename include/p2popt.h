@@ -20,6 +20,7 @@
 #include <p2popt/node.h>
 #include <p2popt/objective.h>
 #include <p2popt/option.h>
+#include <p2popt/pace.h>
 #include <p2popt/problem.h>
 #include <p2popt/random.h>
 #include <p2popt/reading.h>

@@ -95,6 +95,8 @@ class Report:
     seconds: float  #: since the start of the node
     encode: float  #: seconds in compression
     decode: float  #: seconds in decompression and in the update
+    busy: float  #: share of the time since the first round in which the program has computed, from 0 to 1
+    local_steps: int  #: with the swarm key `every`, else 0
     absent: tuple[int, ...]  #: ranks of the neighbours that take no part in the rounds
 
 
@@ -202,6 +204,21 @@ class Node:
     def layer(self, index: int) -> None:
         """Report that one layer of the gradient is final. With the swarm key `part`, the node can send it at once."""
         check(lib.p2p_node_layer(self._node, index))
+
+    def local_step(self, size: float = 1) -> bool:
+        """With the swarm key `every` and without g: report a step that the program has applied to x.
+
+        Args:
+            size: of the step, such as its learning rate. The update of a round is divided by the sum of the sizes.
+
+        Returns:
+            True if no further step fits into the round. `next` sends all reported steps.
+        """
+        due = ffi.new("int *")
+        check(lib.p2p_node_local_step(self._node, size, due))
+        if not due[0]:
+            self.swarm.host.compute()
+        return bool(due[0])
 
     def _point(self) -> np.ndarray | None:
         """Return what `next` has written to x, if the node awaits its gradient. It is borrowed until `layer`."""

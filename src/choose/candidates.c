@@ -19,7 +19,7 @@ enum {
     ANY_COMPRESSOR = IF(LOSSY) | IF(COARSE),
     ANY_GRADIENT = IF(NOISE) | IF(PROFILE),
     ANY_MINIMUM = IF(AVERAGE) | IF(NETWORK) | ANY_GRADIENT,
-    ANY = P2PI_DEMANDS,
+    ANY = P2PI_DEMANDS & ~IF(PACED),
     TRAINING = ANY_GRADIENT | ANY_COMPRESSOR,
     CENTRAL = IF(ROOT) | IF(WHOLE),
     CENTRAL_NEWTON = IF(HESSIAN) | IF(SMOOTH) | IF(STRONG) | IF(ROOT) | IF(RELIABLE),
@@ -59,6 +59,11 @@ static const p2pi_candidate table[] = {
     { IF(NETWORK) | CENTRAL, ANY_GRADIENT | SERVER, HUB, "adam", "", TRIAL },
     { IF(NETWORK) | CENTRAL, ANY_GRADIENT, STAR, "3lc", "", TRIAL },
     { IF(NETWORK), TRAINING, EXPONENTIAL, "choco-opt", BITS, TRIAL },
+
+    /* Rounds of a fixed time. */
+    { IF(PACED) | IF(PROGRAM), IF(NETWORK) | TRAINING, HUB, "local-sgd", PLAIN, LAW(LOCAL_CORRECTED), 20 },
+    { IF(PACED) | IF(CONVEX), TRAINING, HUB, "fedcomgate", PLAIN, LAW(LOCAL_CORRECTED), 20 },
+    { IF(PACED) | IF(NETWORK), TRAINING, HUB, "diloco", PLAIN, LAW(LOCAL_CORRECTED), 20 },
 
     /* An average. */
     { IF(AVERAGE), TRAINING, GOSSIP, "choco-gossip", BITS, LAW(AVERAGE), 1 },
@@ -109,6 +114,8 @@ suitable_graphs(const p2pi_situation *self)
     const unsigned unsuitable =
         (self->flags & P2PI_IF_RELIABLE ? 0u : STAR) | (self->choice.nodes > COMPLETE_NODES_MAX ? COMPLETE : 0u);
 
+    if (self->flags & P2PI_IF_PACED)
+        return COMPLETE;
     if (self->flags & P2PI_IF_ROBUST)
         return unsuitable & COMPLETE ? EXPONENTIAL : COMPLETE;
     if (self->flags & P2PI_IF_PROGRAM)

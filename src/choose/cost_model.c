@@ -224,7 +224,8 @@ p2pi_cost_of(const p2pi_situation *is, const p2pi_plan *plan)
     return (p2pi_cost){
         .rounds = ceil(w.rounds),
         .bytes = ceil(w.rounds) * degree * bytes,
-        .seconds = ceil(w.rounds) * (computing + w.hops * latency + transfer_seconds(links, degree, bytes)),
+        .seconds = ceil(w.rounds) * ((is->every > 0 ? is->every : computing) + w.hops * latency +
+                                     transfer_seconds(links, degree, bytes)),
         .hop = before + transfer_seconds(links, degree, message),
         .dense_hop =
             before + transfer_seconds(links, degree, fmax(message, w.entries * is->entry + MESSAGE_OVERHEAD)),

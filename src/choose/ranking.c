@@ -24,7 +24,7 @@ is_eligible(const p2pi_situation *situation, const char *topology)
 {
     if (strcmp(topology, "complete") == 0)
         return situation->choice.nodes <= COMPLETE_NODES_MAX ||
-               (situation->flags & (P2PI_IF_ROBUST | P2PI_IF_CHANNEL));
+               (situation->flags & (P2PI_IF_ROBUST | P2PI_IF_CHANNEL | P2PI_IF_PACED));
     return strcmp(topology, "star") != 0 && strcmp(topology, "one-peer") != 0;
 }
 

@@ -3,6 +3,7 @@
 #include "base/host.h"
 #include "base/sized.h"
 #include "problem/bound.h"
+#include "swarm/description.h"
 
 #include <math.h>
 #include <p2popt/compressor.h>
@@ -215,6 +216,8 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
                    (is_one_of(p2p_swarm_get(swarm, "shard"), NAMES("contiguous", "shuffled")) ? P2PI_IF_SIMILAR : 0);
     if (batch > 0 || ((self->flags & P2PI_IF_NETWORK) && !p2pi_situation_is_given(self, "batch")))
         self->samples = fmin(self->samples, batch > 0 ? batch : P2PI_NETWORK_BATCH);
+    self->every = swarm->values.every;
+    self->flags |= self->every > 0 ? P2PI_IF_PACED : 0;
     self->entry = differs(swarm, "dtype", "f64") ? sizeof(float) : sizeof(double);
 }
 

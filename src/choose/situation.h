@@ -20,7 +20,8 @@ enum {
     P2PI_IF_COARSE = 1 << 11,  /* it is too coarse for momentum */
     P2PI_IF_RANGE = 1 << 12,   /* it needs a range from the method */
     P2PI_IF_PROFILE = 1 << 13, /* the run must send one vector in each round, for a traffic profile */
-    P2PI_DEMANDS = (1 << 14) - 1,
+    P2PI_IF_PACED = 1 << 30,   /* the key every is not 0 */
+    P2PI_DEMANDS = ((1 << 14) - 1) | P2PI_IF_PACED,
 
     /* Properties. A candidate may need them. */
     P2PI_IF_CONVEX = 1 << 14,
@@ -45,6 +46,7 @@ typedef struct {
     unsigned flags;
     double dim, samples;        /* samples: of one gradient */
     double condition;           /* L / mu */
+    double every;               /* seconds of the local steps of a round; 0: their number is fixed */
     double entry;               /* bytes of an uncompressed entry */
     p2p_sim_links links;        /* bandwidth and line are INFINITY if they have no limit */
     p2p_topology_figures graph; /* if the topology is given, or follows from the key tolerate */

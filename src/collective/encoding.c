@@ -268,6 +268,8 @@ send_number(p2pi_transfer *t, p2p_view x)
 static double
 iterates_per_message(const p2p_collective *c)
 {
+    if (p2pi_is_single_entry(c))
+        return 0;
     return c->references != NULL || c->used->plain ? fmax(1, (double)c->shape.dim / (double)c->comm->shape.dim) : 1;
 }
 

@@ -17,6 +17,7 @@
 #include "engine/engine_config.h"
 
 #include <p2popt/aggregator.h>
+#include <p2popt/pace.h>
 
 typedef struct p2pi_engine p2pi_engine;
 
@@ -52,7 +53,7 @@ typedef enum {
     P2PI_TASK_LISTEN,   /* receive `number` messages from each neighbour; repeated until p2pi_engine_close */
     P2PI_TASK_PAIR,     /* send `message` to one neighbour, and do not wait for the reply */
     P2PI_TASK_SUM,      /* replace `share` by its masked sum over all nodes, then call p2pi_engine_close */
-    P2PI_TASK_TIME,     /* nothing can be done until p2pi_engine_ready */
+    P2PI_TASK_TIME,     /* nothing can be done until p2pi_engine_ready, or p2pi_engine_end_step */
     P2PI_TASK_NONE      /* the round is complete */
 } p2pi_task_kind;
 
@@ -79,6 +80,10 @@ p2p_status p2pi_engine_next(p2pi_engine *self, p2pi_task *task);
 int p2pi_engine_ready(const p2pi_engine *self);
 /** Report that a layer of the gradient is final. SIZE_MAX: all layers. */
 void p2pi_engine_gradient(p2pi_engine *self, size_t layer);
+/** With config.paced: returns 1 if a local step waits for p2pi_engine_end_step. */
+int p2pi_engine_in_step(const p2pi_engine *self);
+/** Describe the local step to the method, when its gradient is final. */
+void p2pi_engine_end_step(p2pi_engine *self, p2p_local_step step);
 
 /**
  * Returns len bytes for one of traits.messages places, or NULL. They must not change until the next hop is closed.

@@ -140,7 +140,27 @@ begin_stage(p2pi_engine *self, p2pi_task *task)
     for (size_t i = 0; i < self->parts.count; i++)
         p2pi_stage_begin(self->parts.at[i], self->at.stage);
     begin_hop(&self->at);
+    if (first->paced && first->stage == first->method->stages)
+        self->at.action = P2PI_LOCAL_STEP;
     return ask_gradient(self, first->stage->send_point, task);
+}
+
+int
+p2pi_engine_in_step(const p2pi_engine *self)
+{
+    return self->at.action == P2PI_LOCAL_STEP;
+}
+
+void
+p2pi_engine_end_step(p2pi_engine *self, p2p_local_step step)
+{
+    for (size_t i = 0; i < self->parts.count; i++) {
+        p2pi_part *part = self->parts.at[i];
+
+        part->local_step = step;
+        part->passes = part->context.pass + (step.last ? 1 : 2);
+    }
+    self->at.action = P2PI_ENCODE;
 }
 
 /* Each thread encodes one part, and these parts travel while the next ones are encoded. A filter waits for all parts. */
@@ -377,7 +397,7 @@ p2pi_engine_next(p2pi_engine *self, p2pi_task *task)
     p2p_status st = P2P_OK;
 
     *task = (p2pi_task){ .kind = P2PI_TASK_TIME };
-    while (st == P2P_OK && task->kind == P2PI_TASK_TIME && p2pi_engine_ready(self))
+    while (st == P2P_OK && task->kind == P2PI_TASK_TIME && p2pi_engine_ready(self) && !p2pi_engine_in_step(self))
         st = act(self, task);
     task->hop = p2pi_first_part(self)->comm.hop.number;
     return p2pi_engine_explain(self, st);

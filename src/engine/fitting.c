@@ -187,6 +187,21 @@ used_channel(const p2pi_part *part)
                     part->setting.method);
 }
 
+/* The nodes send their amounts of work with their vectors. These numbers must arrive unchanged. */
+static p2p_status
+used_pace(const p2pi_part *part)
+{
+    if (part->paced && !(part->uses & P2PI_USES_PACE))
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\" cannot fill rounds of a fixed time with local steps: leave out every, or use "
+                        "local-sgd, fedcom, qsparse-local, fedcomgate, scaffold, diloco or sparseloco",
+                        part->setting.method);
+    if (part->paced && (part->comm.channel != NULL || part->comm.filter != NULL))
+        return p2p_fail(P2P_ENOTSUP, "%s would falsify the work that a node reports: leave out every",
+                        part->comm.channel != NULL ? "the channel" : "a filter or an attack");
+    return P2P_OK;
+}
+
 /* This warning follows an earlier one, which would hide it from p2p_warn. */
 static void
 warn_if_inexact(p2pi_part *part)
@@ -215,8 +230,9 @@ p2pi_fits_started(p2pi_part *part, unsigned compressor_traits)
 {
     p2p_status st;
 
-    if ((st = used_compressor(part, compressor_traits)) != P2P_OK || (st = used_aggregator(part)) != P2P_OK ||
-        (st = used_topology(part)) != P2P_OK || (st = used_channel(part)) != P2P_OK)
+    if ((st = used_pace(part)) != P2P_OK || (st = used_compressor(part, compressor_traits)) != P2P_OK ||
+        (st = used_aggregator(part)) != P2P_OK || (st = used_topology(part)) != P2P_OK ||
+        (st = used_channel(part)) != P2P_OK)
         return st;
     warn_if_inexact(part);
     return P2P_OK;

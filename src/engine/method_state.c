@@ -125,6 +125,21 @@ p2p_repeat(p2p_context *m, size_t times)
     p2pi_part_of(m)->passes = times;
 }
 
+int
+p2p_pace(p2p_context *m)
+{
+    p2pi_part *self = p2pi_part_of(m);
+
+    self->uses |= self->paced ? P2PI_USES_PACE : 0;
+    return self->paced;
+}
+
+p2p_local_step
+p2p_paced_step(const p2p_context *m)
+{
+    return p2pi_part_of(m)->local_step;
+}
+
 p2p_status
 p2p_range(p2p_context *m, p2p_collective *c, const double *first, double decay)
 {

@@ -8,6 +8,8 @@
 #include "collective/route.h"
 #include "problem/prox.h"
 
+#include <p2popt/pace.h>
+
 /** The function of the method that runs now. */
 typedef enum { P2PI_IN_START, P2PI_IN_SEND, P2PI_IN_OTHER } p2pi_caller;
 
@@ -20,7 +22,8 @@ enum {
     P2PI_USES_ROOT = 16, /* any route but gossip and pairwise */
     P2PI_USES_SUMS = 32,
     P2PI_USES_PAIRWISE = 64,
-    P2PI_USES_GOSSIP = 128
+    P2PI_USES_GOSSIP = 128,
+    P2PI_USES_PACE = 256
 };
 
 enum { P2PI_AGREED_MAX = 8, P2PI_WARNING_MAX = 384 };
@@ -37,6 +40,7 @@ typedef struct {
     p2pi_prox prox, box;                 /* of the options prox and clip-value */
     double prox_weight;                  /* factor of the common regulariser */
     double gradient_factor;              /* multiplies each gradient */
+    int paced;                           /* as in p2pi_engine_config */
     int begins_window;                   /* it sends after the previous parts have completed the stage (windows.h) */
 
     /* Set by `start`. */
@@ -50,6 +54,7 @@ typedef struct {
 
     /* This stage. */
     const p2p_stage *stage;
+    p2p_local_step local_step; /* of this pass, if the part is paced */
     p2pi_caller caller;
     p2p_collective *active; /* collectives that have sent, in this order */
     size_t hop, hops;

@@ -179,6 +179,7 @@ start_part(p2pi_part *part, const p2pi_engine_config *config)
                                    &compressor)) != P2P_OK)
         return st;
     part->comm.screening.sites = config->weights;
+    part->paced = config->paced;
     part->gradient_factor = config->gradient_factor > 0 ? config->gradient_factor : 1;
     part->compressor = part->configured = p2p_compressor_spec(compressor);
     describe_setting(part, config);

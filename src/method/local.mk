@@ -9,6 +9,9 @@ libcore_la_SOURCES += \
 libcore_la_SOURCES += %D%/parallel/optimiser.c %D%/parallel/optimiser.h
 libcore_la_SOURCES += %D%/parallel/orthogonalise.c %D%/parallel/orthogonalise.h
 
+# Rounds of a fixed time.
+libcore_la_SOURCES += %D%/parallel/paced_steps.c %D%/parallel/paced_steps.h
+
 # Nodes that talk to their neighbours.
 libcore_la_SOURCES += \
 	%D%/gossip/acold.c \

@@ -273,17 +273,22 @@ step_simulated(p2pi_driver *self, double now)
     return asks ? P2P_EVENT_GRADIENT : outcome(self, 0);
 }
 
+double
+p2pi_drive_now(const p2pi_driver *self)
+{
+    return self->simulated.network != NULL ? p2pi_sim_now(self->simulated.network) : p2pi_clock();
+}
+
 p2p_event_kind
 p2pi_drive_step(p2pi_driver *self, int max_wait, int *due)
 {
-    const p2pi_sim *network = self->simulated.network;
-    const double now = network != NULL ? p2pi_sim_now(network) : p2pi_clock();
+    const double now = p2pi_drive_now(self);
     int worked, got = 0;
 
     obey_requests(self, now);
     if (p2pi_machine_look(self->machine).end != P2P_END_NONE)
         return P2P_EVENT_END;
-    if (network != NULL)
+    if (self->simulated.network != NULL)
         return step_simulated(self, now);
     if (now - self->attended > WAIT_RUNNING * 1e-3 && p2pi_machine_ready(self->machine))
         catch_up(self);

@@ -39,6 +39,9 @@ p2p_status p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, voi
 /** Join a simulated network instead. A step then never waits. P2P_ENOMEM. */
 p2p_status p2pi_drive_join(p2pi_driver *self, const p2p_node_config *config, p2pi_sim *network);
 
+/** Returns the time in seconds, which is virtual on a simulated network. */
+double p2pi_drive_now(const p2pi_driver *self);
+
 /**
  * Do the next piece of work, at most one stage.
  *

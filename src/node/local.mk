@@ -82,4 +82,5 @@ libcore_la_SOURCES += \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
 	%D%/state/checkpoints.c %D%/state/checkpoints.h \
 	%D%/state/health_record.c %D%/state/health_record.h \
+	%D%/state/work_clock.c %D%/state/work_clock.h \
 	%D%/state/rows_digest.c %D%/state/rows_digest.h

@@ -10,6 +10,7 @@
 
 #include <limits.h>
 #include <math.h>
+#include <p2popt/pace.h>
 #include <p2popt/units.h>
 #include <stdio.h>
 
@@ -271,6 +272,21 @@ p2p_node_next(p2p_node *self, double seconds, p2p_event *event)
     if (event != NULL)
         p2pi_sized_write("p2p_event", event, &now, sizeof now);
     return st;
+}
+
+p2p_status
+p2p_node_local_step(p2p_node *self, double size, int *due)
+{
+    const p2p_status st = due != NULL ? check_call(self, NULL, __func__) : p2pi_fail_null(__func__);
+
+    if (st != P2P_OK)
+        return st;
+    if (!(size >= 0 && size <= 1e30))
+        return p2p_fail(P2P_EINVAL, "local step: size %g: expected 0 to 1e30", size);
+    P2PI_TURN(self->turns);
+    if (!p2pi_own_loop_awaits_all(&self->own) || !(p2p_problem_flags(self->own.problem) & P2P_PROBLEM_UPDATES))
+        return p2p_fail(P2P_EINVAL, "local step: expected an own loop without g, after P2P_EVENT_GRADIENT");
+    return p2pi_machine_local_step(self->driver.machine, size, p2pi_drive_now(&self->driver), due);
 }
 
 static p2p_status

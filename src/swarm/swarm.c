@@ -33,6 +33,9 @@ static const p2p_option keys[] = {
       offsetof(p2pi_description, mixing) },
     { "method", P2P_OPT_TEXT, "cold", NULL, NULL, "the algorithm, as in cold:step=auto,gossip=auto",
       offsetof(p2pi_description, method) },
+    { "every", P2P_OPT_TIME, "0", "0", "1d",
+      "time of a round, which each node fills with local steps; 0: a fixed number of steps",
+      offsetof(p2pi_description, every) },
     { "search", P2P_OPT_BOOL, "yes", NULL, NULL, "improve the automatic parameters by a short search before round 0",
       offsetof(p2pi_description, search) },
     { "compressor", P2P_OPT_TEXT, "qinf:bits=4", NULL, NULL,
@@ -243,18 +246,26 @@ follow(p2p_swarm *self, const char *key, const char *value)
     return self->given[i] ? P2P_OK : store(self, i, value[0] != '\0' ? value : keys[i].value);
 }
 
-/* The key tolerate changes three defaults. The default compressor follows from the method. */
+static p2p_text
+usual_method(const p2pi_description *v, int complete)
+{
+    if (v->tolerate > 0)
+        return p2pi_tolerant_method(complete);
+    return v->every > 0 ? (p2p_text){ "local-sgd" } : (p2p_text){ "" };
+}
+
+/* The keys tolerate and every change other defaults. The default compressor follows from the method. */
 static p2p_status
 follow_defaults(p2p_swarm *self)
 {
     const p2pi_description *v = &self->values;
     const int tolerates = v->tolerate > 0;
-    p2p_status st = follow(self, "topology", tolerates ? "complete" : "");
+    p2p_status st = follow(self, "topology", tolerates || v->every > 0 ? "complete" : "");
     const int complete = self->layout != NULL ? p2pi_graph_is_complete(self->layout->topology)
                                               : strcmp(v->topology.s, "complete") == 0;
     p2p_text usual;
 
-    if (st != P2P_OK || (st = follow(self, "method", tolerates ? p2pi_tolerant_method(complete).s : "")) != P2P_OK ||
+    if (st != P2P_OK || (st = follow(self, "method", usual_method(v, complete).s)) != P2P_OK ||
         (st = follow(self, "aggregator", tolerates ? p2pi_tolerant_aggregator(v).s : "")) != P2P_OK ||
         (st = p2pi_usual_compressor(v->method.s, &usual)) != P2P_OK)
         return st;

@@ -22,6 +22,7 @@ static const command_option layout[] = {
     SWARM_KEY("batch-shuffle", NULL, NULL),
     SWARM_KEY("seed", NULL, NULL),
     OPTION_GROUP(GROUP_METHOD),
+    SWARM_KEY("every", NULL, NULL),
     SWARM_KEY("search", NULL, NULL),
     SWARM_KEY("mixing", "MIXING", NULL),
     SWARM_KEY("dtype", NULL, NULL),

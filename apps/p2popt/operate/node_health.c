@@ -2,6 +2,7 @@
 
 #include "common/json_output.h"
 #include "os_memory.h"
+#include "run/site_work.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -83,6 +84,7 @@ node_health_json(p2p_node *node, const p2p_swarm *swarm)
     json_add_quality(object, h.accuracy, h.validation_value, h.validation_accuracy);
     add_name(object, swarm, h.rank);
     add_share(object, &h.use);
+    site_work_add_json((site_work){ h.local_steps, h.busy }, object);
     return object;
 }
 

@@ -32,6 +32,7 @@ node_print_json(const node_outcome *o, uint32_t rank)
 
     json_object_set_new(object, "bytes_out", json_integer((json_int_t)r->bytes_out));
     site_shares_add_json(&o->shares, object);
+    site_work_add_json(site_work_of(r), object);
     json_print(object, JSON_INDENT(2));
 }
 
@@ -50,5 +51,6 @@ node_print_summary(const node_outcome *o)
     if (o->last->checked > 0)
         printf("; bound %.3g for the data of %zu nodes", o->last->residual, o->last->checked);
     puts(o->reached == 0 ? "; tolerance NOT met" : "");
+    site_work_print(site_work_of(o->last), o->swarm, o->last->rank);
     site_shares_print(&o->shares, stdout);
 }

@@ -10,12 +10,14 @@
 #include "run/progress_line.h"
 #include "run/run_profile.h"
 #include "run/run_request.h"
+#include "run/site_work.h"
 
 typedef struct {
     run_request request;
     p2p_swarm *swarm;
     size_t nodes;
     unsigned char *is_byzantine; /* a flag for each node */
+    site_work *work;             /* of each node */
     run_profile times;
     p2p_objective *objective;
     site_weights weights;

@@ -141,6 +141,8 @@ on_report(void *user, const p2p_report *report)
         keep_model(run, report->x, report->round);
     if (run_has_processes(&run->request))
         run_profile_take(&run->times, report);
+    if (report->local_steps > 0)
+        run->work[report->rank] = site_work_of(report);
     p2p_monitor_report(run->monitor, report);
 }
 
@@ -212,6 +214,8 @@ open_monitor(local_run *run)
     };
     p2p_status st;
 
+    if ((run->work = calloc(run->nodes, sizeof *run->work)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", run->nodes);
     if ((st = local_objective_new(&run->objective, run->swarm, run->nodes, run->is_byzantine)) != P2P_OK ||
         (st = site_weights_find(&run->weights, run->swarm, local_objective_first(run->objective), run->nodes)) !=
             P2P_OK ||
@@ -376,6 +380,7 @@ run(int argc, char **argv)
     p2p_objective_destroy(&run.objective);
     p2p_swarm_destroy(&run.swarm);
     free(run.is_byzantine);
+    free(run.work);
     if (st != P2P_OK)
         return command_failure(&self, st);
     if (command_flush(&self) != EXIT_OK)

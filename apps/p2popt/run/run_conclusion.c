@@ -112,6 +112,7 @@ outcome_of(const local_run *run, double seconds)
                             .optimum = p2p_objective_optimum(run->objective),
                             .seconds = seconds,
                             .measure = p2p_objective_gap_kind(run->objective),
+                            .work = run->work,
                             .times = run->times,
                             .last = *p2p_monitor_last(run->monitor) };
 

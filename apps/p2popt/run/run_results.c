@@ -170,6 +170,7 @@ run_print_json(const run_outcome *o)
     json_object_set_new(object, "nodes_lost", json_integer((json_int_t)o->lost));
     json_object_set_new(object, "failed_sites", failed_sites_json(o->failed));
     site_shares_add_json(&o->shares, object);
+    site_work_add_list(o->work, o->nodes, object);
     json_object_set_new(object, "dimension", json_integer((json_int_t)o->dim));
     json_object_set_new(object, "rounds", json_integer((json_int_t)f->round));
     json_object_set_new(object, "end", json_string(run_end_name(o->end)));
@@ -296,6 +297,7 @@ run_print_summary(const run_outcome *o)
     else if (!isnan(o->validation_value))
         printf("validation: loss %.3g over the samples held out\n", o->validation_value);
     print_cost(o);
+    site_work_print_all(o->work, o->swarm);
     if (o->lost > 0)
         printf("%zu of %zu nodes have failed; f and f* cover the remaining nodes\n", o->lost, o->nodes);
     site_shares_print(&o->shares, stdout);

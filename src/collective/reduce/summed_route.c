@@ -117,7 +117,8 @@ summed_send(p2p_collective *c, p2p_view x, int change)
     if (c->memory == P2P_ERROR)
         p2p_vec_axpy(c->sent, 1, p2p_view_of(c->stored));
     p2pi_filter_note(c, x, NULL);
-    c->comm->hop.counts.vectors += g->graph == P2PI_RING ? 2 * (double)(g->nodes - 1) / (double)g->nodes : 1;
+    if (!p2pi_is_single_entry(c))
+        c->comm->hop.counts.vectors += g->graph == P2PI_RING ? 2 * (double)(g->nodes - 1) / (double)g->nodes : 1;
     return send_layers(c, 0, x);
 }
 

@@ -34,7 +34,8 @@ inner_step(void *instance, p2p_context *m)
 
     if (m->pass == 0 && self->error_decay > 0)
         p2p_rescale(m, self->base.up, self->error_decay);
-    p2pi_levels_step(&self->levels, m);
+    self->levels.tau = self->base.gradients;
+    p2pi_levels_step(&self->levels, m, self->base.paced.shortening * m->step);
     return P2P_OK;
 }
 
@@ -47,14 +48,27 @@ outer_step(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+/* With the key `every`, any round may have several passes. */
+static p2p_status
+start_paced(diloco *self, p2p_context *m, int64_t given_tau, int needs_limit)
+{
+    const p2p_status st = self->levels.y.data == NULL ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y) : P2P_OK;
+
+    if (!needs_limit || !p2pi_optimiser_heeds_curvature(&self->levels.inner.p))
+        self->options.tau = given_tau;
+    return st == P2P_OK ? p2pi_paced_limit(&self->base.paced, m, self->options.tau) : st;
+}
+
 static p2p_status
 start_levels(void *instance, p2p_context *m)
 {
     diloco *self = instance;
+    const int64_t given_tau = self->options.tau;
+    const int needs_limit = p2pi_paced_needs_limit(&self->base.common, m->setting);
     const p2p_status st = p2pi_levels_start(&self->levels, m, &self->options, p2pi_up_spec(&self->base, m));
 
     self->base.gradients = self->levels.tau;
-    return st;
+    return st == P2P_OK && self->base.paced.on ? start_paced(self, m, given_tau, needs_limit) : st;
 }
 
 static const p2pi_source source = { .start = start_levels,
@@ -80,6 +94,7 @@ static const p2p_option sparse_options[] = {
 };
 
 P2PI_ROW(diloco, diloco, "diloco", "DiLoCo: many local steps of any optimiser, then one common step with momentum",
-         "arXiv:2311.08105", diloco_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR_IF_BIASED));
+         "arXiv:2311.08105", diloco_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR_IF_BIASED),
+         .paces = 1);
 P2PI_ROW(sparseloco, diloco, "sparseloco", "SparseLoCo: diloco with sparse messages and a decaying compression error",
-         "arXiv:2508.15706", sparse_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR));
+         "arXiv:2508.15706", sparse_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR), .paces = 1);

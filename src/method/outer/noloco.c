@@ -34,7 +34,7 @@ noloco_send(void *instance, p2p_context *m)
 {
     noloco *self = instance;
 
-    p2pi_levels_step(&self->levels, m);
+    p2pi_levels_step(&self->levels, m, m->step);
     if (!p2pi_levels_is_last(&self->levels, m))
         return P2P_OK;
     p2p_vec_axpy(m->g, -self->gossip / self->options.outer_step, p2p_view_of(m->x));

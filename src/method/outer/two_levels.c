@@ -19,15 +19,15 @@ p2pi_levels_point(const p2pi_levels *self, p2p_context *m)
 }
 
 void
-p2pi_levels_step(p2pi_levels *self, p2p_context *m)
+p2pi_levels_step(p2pi_levels *self, p2p_context *m, double step)
 {
     if (self->y.data == NULL) {
-        p2p_vec_scale(m->g, m->step);
+        p2p_vec_scale(m->g, step);
         return;
     }
     if (m->pass == 0)
         p2p_vec_copy(self->y, p2p_view_of(m->x));
-    p2pi_optimiser_step(&self->inner, self->y, m->g, m->step);
+    p2pi_optimiser_step(&self->inner, self->y, m->g, step);
     if (p2pi_levels_is_last(self, m))
         p2p_vec_sub(m->g, p2p_view_of(m->x), p2p_view_of(self->y));
 }

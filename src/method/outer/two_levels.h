@@ -36,8 +36,8 @@ void p2pi_levels_draw(const p2pi_levels *self, p2p_context *m);
 /* ---- for methods in which each round begins with y = x */
 
 p2p_view p2pi_levels_point(const p2pi_levels *self, p2p_context *m);
-/** Take the inner step of this pass. The last pass sets m->g = x - y. */
-void p2pi_levels_step(p2pi_levels *self, p2p_context *m);
+/** Take the inner step of this pass, with this step size. The last pass sets m->g = x - y. */
+void p2pi_levels_step(p2pi_levels *self, p2p_context *m, double step);
 
 static inline int
 p2pi_levels_is_last(const p2pi_levels *self, const p2p_context *m)

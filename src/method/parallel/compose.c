@@ -121,11 +121,14 @@ p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
     self->row.source = source;
     self->gradients = self->exchanges = 1;
     self->down_share = 1;
+    self->paced = (p2pi_paced){ .on = row->paces && p2p_pace(m), .shortening = 1, .size = 1 };
     if ((st = read_options(self, m)) != P2P_OK)
         return st;
     m->separable = is_separable(self) ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
     if ((st = make_direction(self, m, row)) != P2P_OK || (st = run(source->start, self, m)) != P2P_OK ||
         (st = run(self->row.up->start, self, m)) != P2P_OK || (st = run(self->row.down->start, self, m)) != P2P_OK)
+        return st;
+    if (self->paced.on && (st = p2pi_paced_open(&self->paced, m, self->opening.route)) != P2P_OK)
         return st;
     if (self->delay && (st = p2p_vector(m, "late", P2P_OWN, 0, &self->late)) != P2P_OK)
         return st;
@@ -149,10 +152,18 @@ computes(const p2pi_compose *self, const p2p_context *m)
     return m->pass < self->gradients && !self->absent;
 }
 
+typedef p2p_status paced_fn(p2pi_paced *self, p2p_context *m);
+
+/* With the key `every`, a function for the work of the nodes comes before that of the link. Both may be NULL. */
 static p2p_status
-run_link(p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
+run_link(paced_fn *paced, p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
 {
-    return m->pass + 1 >= self->gradients ? run(function, self, m) : P2P_OK;
+    p2p_status st;
+
+    if (m->pass + 1 < self->gradients)
+        return P2P_OK;
+    st = self->paced.on && paced != NULL ? paced(&self->paced, m) : P2P_OK;
+    return st == P2P_OK ? run(function, self, m) : st;
 }
 
 /* The compression error is rescaled first, because the point of a source may depend on it. */
@@ -160,22 +171,29 @@ static p2p_view
 up_point(void *instance, p2p_context *m)
 {
     p2pi_compose *self = instance;
+    p2p_view point;
 
     if (m->pass == 0 && self->rescale && self->opening.memory == P2P_ERROR)
         p2p_rescale(m, self->up, p2pi_error_weight(self, m));
     self->absent = self->part > 0 && !p2p_sample(m, (size_t)self->part, m->round);
     if (!computes(self, m) || self->delay)
         return p2p_nothing;
-    return self->row.source->point != NULL ? self->row.source->point(self, m) : p2pi_model(self, m);
+    point = self->row.source->point != NULL ? self->row.source->point(self, m) : p2pi_model(self, m);
+    if (self->paced.on)
+        p2pi_paced_draw(&self->paced, m);
+    return point;
 }
 
 static p2p_status
 up_send(void *instance, p2p_context *m)
 {
     p2pi_compose *self = instance;
-    p2p_status st = computes(self, m) ? run(self->row.source->compute, self, m) : P2P_OK;
+    p2p_status st;
 
-    return st == P2P_OK ? run_link(self->row.up->send, self, m) : st;
+    if (self->paced.on)
+        self->gradients = m->pass + (p2pi_paced_count(&self->paced, m) ? 1 : 2);
+    st = computes(self, m) ? run(self->row.source->compute, self, m) : P2P_OK;
+    return st == P2P_OK ? run_link(p2pi_paced_send_up, self->row.up->send, self, m) : st;
 }
 
 static p2p_view
@@ -193,16 +211,16 @@ up_receive(void *instance, p2p_context *m)
 
     if (self->delay)
         p2p_vec_copy(self->late, p2p_view_of(m->g));
-    return run_link(self->row.up->receive, self, m);
+    return run_link(p2pi_paced_receive_up, self->row.up->receive, self, m);
 }
 
 static p2p_status
 down_send(void *instance, p2p_context *m)
 {
     p2pi_compose *self = instance;
-    p2p_status st = run_link(self->row.up->updated, self, m);
+    p2p_status st = run_link(NULL, self->row.up->updated, self, m);
 
-    return st == P2P_OK ? run_link(self->row.down->send, self, m) : st;
+    return st == P2P_OK ? run_link(p2pi_paced_send_down, self->row.down->send, self, m) : st;
 }
 
 static p2p_status
@@ -210,7 +228,7 @@ down_receive(void *instance, p2p_context *m)
 {
     p2pi_compose *self = instance;
 
-    return run_link(self->row.down->receive, self, m);
+    return run_link(p2pi_paced_receive_down, self->row.down->receive, self, m);
 }
 
 const p2p_stage p2pi_compose_stages[2] = { { up_point, up_send, delayed_point, up_receive },

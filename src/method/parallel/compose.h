@@ -16,6 +16,7 @@
 
 #include "method/automatic.h"
 #include "method/parallel/optimiser.h"
+#include "method/parallel/paced_steps.h"
 
 typedef p2p_status p2pi_part_fn(void *instance, p2p_context *m);
 
@@ -49,6 +50,7 @@ typedef struct {
     /** Replace automatic options, before the parts start. Returns the automatic step size times L. NULL: 1. */
     double (*choose)(void *instance, const p2p_setting *at, const p2p_compressor_constants *c);
     double delta_over; /* instead of `choose`: the step size times L is delta divided by this number */
+    int paces;         /* the source takes local steps, and follows `paced` of p2pi_compose */
     int variant;       /* for parts that serve several rows */
 } p2pi_row;
 
@@ -72,6 +74,7 @@ typedef struct {
 
     p2pi_row row;
     p2pi_optimiser optimiser;
+    p2pi_paced paced;
     double omega_down; /* variance of the compressor of the downlink */
     double down_share; /* factor of the automatic step size for option down-mode */
     int absent;        /* this node was not sampled in this round */

@@ -177,6 +177,8 @@ p2pi_descend(p2pi_compose *self, p2p_context *m)
 
     if (st != P2P_OK)
         return st;
+    if (self->paced.on)
+        p2pi_paced_scale(&self->paced, self->out);
     if (self->row.source->step != NULL)
         return self->row.source->step(self, m);
     p2pi_optimiser_step(&self->optimiser, m->x, self->out, self->rate > 0 ? self->rate : m->step);

@@ -140,6 +140,8 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
         return st;
     if (v->previous.s[0] != '\0' && (st = p2pi_hello_add(hello, "previous", "%s", v->previous.s)) != P2P_OK)
         return st;
+    if (v->every > 0 && (st = p2pi_hello_add(hello, "local steps", "for a fixed time")) != P2P_OK)
+        return st;
     if (!v->search && (st = p2pi_hello_add(hello, "search", "no")) != P2P_OK)
         return st;
     if (v->state != 0 && (st = p2pi_hello_add(hello, "state", "%s", p2p_swarm_get(node->swarm, "state"))) != P2P_OK)
@@ -192,6 +194,8 @@ add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2p_data *dat
         (st = p2pi_hello_add(hello, "data", "digest %016llx", (unsigned long long)data->whole->digest)) != P2P_OK)
         return st;
     if ((st = p2pi_hello_add(hello, "rounds", "%lld", (long long)v->rounds)) != P2P_OK)
+        return st;
+    if (v->every > 0 && (st = p2pi_hello_add(hello, "every", "%.9g s", v->every)) != P2P_OK)
         return st;
     if (v->min_nodes > 0 && (st = p2pi_hello_add(hello, "min-nodes", "%lld", (long long)v->min_nodes)) != P2P_OK)
         return st;

@@ -62,6 +62,7 @@
 #include "node/protocol/summary.h"
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
+#include "node/state/work_clock.h"
 
 typedef enum {
     P2PI_BETWEEN,   /* two rounds */
@@ -190,6 +191,7 @@ struct p2pi_machine {
         uint32_t sender;
         double at;
     } failed;
+    p2pi_work_clock work;  /* rounds.c */
     p2pi_absences checked; /* rounds.c: the absences during the last optimality check */
     int edges_changed;     /* changes.c, returning.c: an edge has changed since the models were made equal */
     uint32_t drifting;     /* returning.c: consecutive rounds in which the models may have differed */

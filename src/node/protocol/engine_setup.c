@@ -116,6 +116,7 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
         .gradient = self->setup.gradient,
         .timed = self->gauges != NULL,
         .masked_bits = self->node.masked ? 64 * self->summaries.words : 0,
+        .paced = v->every > 0,
         .pool = self->setup.pool,
         .filter = self->given.filter.size > 0 ? &self->given.filter : NULL,
         .storage = (p2pi_storage)v->state,
@@ -162,6 +163,7 @@ p2pi_engine_setup_search(const p2pi_machine *self, double *constants)
     p2pi_factors factors;
     p2p_status st = configure(self, constants, compressor, &config);
 
+    config.paced = 0; /* the surrogate does tau steps, which are as long as those of a round */
     if (st == P2P_OK && (st = p2pi_search(&config, constants[P2PI_AGREED_DIAGONAL], &factors)) == P2P_OK)
         memcpy(constants + P2PI_AGREED_FACTORS, factors.of, sizeof factors.of);
     return st;

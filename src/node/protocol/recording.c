@@ -40,6 +40,15 @@ absences_of(p2pi_machine *self)
     return p2pi_link_state_absences(self->link_state);
 }
 
+/* In other rounds, one step of the machine has the gradients and the messages, so the clock cannot separate them. */
+static double
+busy_share(const p2pi_machine *self)
+{
+    return self->node.values->every > 0 || p2pi_has_own_loop(self)
+               ? p2pi_work_clock_share(&self->work, self->run.began, self->node.now)
+               : NAN;
+}
+
 void
 p2pi_recording_report(p2pi_machine *self)
 {
@@ -66,6 +75,8 @@ p2pi_recording_report(p2pi_machine *self)
         .bits_nominal = counts.bits_nominal,
         .resumed = self->resumed.round,
         .compute = counts.computing,
+        .busy = busy_share(self),
+        .local_steps = self->work.steps,
         .objective = p2pi_verdict_of(self).value,
         .checked = p2pi_verdict_of(self).nodes,
     };
@@ -137,6 +148,8 @@ p2pi_recording_health(p2pi_machine *self)
         return;
     g->node.end = self->end.reason;
     g->node.seconds = p2pi_processor_time(self->setup.processor, self->node.now) - self->clock.started;
+    g->node.busy = busy_share(self);
+    g->node.local_steps = self->work.steps;
     g->node.bytes_out = traffic.bytes_out;
     g->node.bytes_in = traffic.bytes_in;
     g->node.bad = p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).invalid;

@@ -376,13 +376,31 @@ do_task(p2pi_machine *self, const p2pi_task *task)
     return P2P_OK;
 }
 
-/* Work until the round is complete, or until the node must wait. */
+/* A node that is about to end does not fill its rounds, and neither does a node that only serves the others. */
+static int
+is_in_a_hurry(const p2pi_machine *self)
+{
+    return p2pi_ending_requested(self) != P2P_END_NONE || self->termination.stop != P2PI_NEVER || self->end.serves;
+}
+
+static void
+end_local_step(p2pi_machine *self)
+{
+    p2p_local_step step = p2pi_work_clock_end_step(&self->work, self->node.values->every, self->node.now);
+
+    step.last |= is_in_a_hurry(self);
+    p2pi_engine_end_step(self->engine, step);
+}
+
+/* Work until the round is complete, until the node must wait, or until the gradient of a local step is final. */
 static void
 compute(p2pi_machine *self)
 {
     p2pi_task task;
     p2p_status st;
 
+    if (p2pi_engine_in_step(self->engine))
+        end_local_step(self);
     do {
         const double begun = stopwatch(self);
 
@@ -392,6 +410,7 @@ compute(p2pi_machine *self)
         if (st == P2P_OK)
             st = do_task(self, &task);
     } while (p2pi_ending_ok(self, st) && (task.kind == P2PI_TASK_SEND || task.kind == P2PI_TASK_PAIR));
+    p2pi_work_clock_run(&self->work, task.kind == P2PI_TASK_GRADIENT || task.kind == P2PI_TASK_TIME, self->node.now);
 }
 
 static void
@@ -404,6 +423,7 @@ begin_round(p2pi_machine *self)
     self->run.hops = 0;
     if (self->option_changes != NULL)
         p2pi_option_changes_apply(self->option_changes);
+    p2pi_work_clock_begin_round(&self->work, self->node.now);
     p2pi_engine_round(self->engine, self->node.round);
     compute(self);
 }
@@ -453,6 +473,18 @@ p2pi_machine_point(const p2pi_machine *self, uint32_t *draw)
 {
     *draw = self->run.draw;
     return self->run.point;
+}
+
+p2p_status
+p2pi_machine_local_step(p2pi_machine *self, double size, double now, int *due)
+{
+    const double every = self->node.values->every;
+
+    if (every == 0)
+        return p2p_fail(P2P_EINVAL, "local step: the swarm has no key every: expected a time such as 30s");
+    *due = p2pi_work_clock_report(&self->work, size, every, now) || is_in_a_hurry(self) ||
+           self->node.phase != P2PI_RUNNING;
+    return P2P_OK;
 }
 
 void

@@ -22,6 +22,7 @@ Suite *events_suite(void);
 Suite *requests_suite(void);
 Suite *recovery_suite(void);
 Suite *members_suite(void);
+Suite *pace_suite(void);
 Suite *double_sessions_suite(void);
 
 int
@@ -39,7 +40,7 @@ main(void)
         recovery_suite(),       double_sessions_suite(),
         requests_suite(),       control_suite(),
         endings_suite(),        members_suite(),
-        robust_columns_suite(),
+        robust_columns_suite(), pace_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -139,6 +139,8 @@ on_report(void *user, const p2p_report *report)
         o->unconfirmed[rank] |= report->unconfirmed[k] < SWARM_MOST ? 1u << report->unconfirmed[k] : 0;
     o->bits[rank] = report->bits_sent;
     o->seconds[rank] = report->seconds;
+    o->local_steps[rank] = report->local_steps;
+    o->busy[rank] = report->busy;
     for (size_t i = 0; i < SWARM_DIM; i++)
         o->x[rank][i] = p2p_vec_get(report->x, i);
 }

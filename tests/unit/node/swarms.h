@@ -15,8 +15,8 @@ typedef struct {
     size_t absent[SWARM_MOST];
     unsigned failed[SWARM_MOST], unconfirmed[SWARM_MOST]; /* bit i is set if the last report names node i */
     double x[SWARM_MOST][SWARM_DIM];
-    uint64_t bits[SWARM_MOST];
-    double seconds[SWARM_MOST];
+    uint64_t bits[SWARM_MOST], local_steps[SWARM_MOST];
+    double seconds[SWARM_MOST], busy[SWARM_MOST];
     size_t reports;
     char log[LOG_SIZE];
 } outcome;

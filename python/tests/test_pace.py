@@ -1,0 +1,115 @@
+"""Rounds of a fixed time for the local steps of a program. Node 2 is four times slower than the other two."""
+
+import itertools
+
+import numpy as np
+import pytest
+
+import p2popt
+
+SECONDS = [0.05, 0.05, 0.2]  # of a step
+RANDOM = np.random.default_rng(1)
+TABLES = [RANDOM.normal(size=(rows, 3)) for rows in (30, 50, 80)]
+LABELS = [table @ RANDOM.normal(size=3) for table in TABLES]
+
+
+def optimum(weights):
+    factors = [np.sqrt(weight / len(table)) for weight, table in zip(weights, TABLES)]
+    rows, labels = (np.concatenate([f * a for f, a in zip(factors, arrays)]) for arrays in (TABLES, LABELS))
+    return np.linalg.lstsq(rows, labels, rcond=None)[0]
+
+
+BEST = optimum([1, 1, 1])
+PULL = np.linalg.norm(optimum([4, 4, 1]) - BEST)  # of a plain mean of the models
+
+
+def gradient(x, rank):
+    return TABLES[rank].T @ (TABLES[rank] @ x - LABELS[rank]) / len(LABELS[rank])
+
+
+def simulate(**settings):
+    return p2popt.simulate(3, every="1s", search=False, **settings)
+
+
+@pytest.mark.parametrize(
+    "loop, method",
+    [*itertools.product(["gradients", "updates"], ["local-sgd", "scaffold"]), ("reported steps", "local-sgd")],
+)
+def test_the_fast_nodes_do_not_pull_the_result(loop, method):
+    rate, distance = (0.005, 0.1 * PULL) if method == "local-sgd" else (0.02, 1e-3 * PULL)
+    simulation = simulate(method=method + f":step={rate}" * (loop == "gradients"), rounds=120)
+
+    def work(swarm, rank):
+        x, g = np.zeros(3), np.zeros(3)
+        node = p2popt.Node(swarm, x, g if loop == "gradients" else None)
+        while node.next():
+            while True:
+                simulation.sleep(SECONDS[rank])
+                g[:] = gradient(x, rank)
+                x -= rate * g
+                if loop != "reported steps" or node.local_step(rate):
+                    break
+        return x, node.report
+
+    for seconds, (x, report) in zip(SECONDS, simulation.run(work)):
+        assert np.linalg.norm(x - BEST) < distance
+        assert report.local_steps == round(120 / seconds) and report.busy == pytest.approx(1)
+
+
+def test_a_fixed_number_of_steps_shows_the_wait():
+    simulation = p2popt.simulate(3, method="local-sgd:tau=5", topology="complete", rounds=4)
+
+    def work(swarm, rank):
+        node = p2popt.Node(swarm, np.zeros(3))
+        while node.next():
+            simulation.sleep(SECONDS[rank])
+        return node.report.busy
+
+    assert simulation.run(work) == pytest.approx([0.25, 0.25, 1])
+
+
+@pytest.mark.parametrize("compute, steps", [(0.125, 24), (0, 3)])
+def test_each_reported_step_takes_the_computing_time_of_the_simulation(compute, steps):
+    def work(swarm, _rank):
+        node = p2popt.Node(swarm, np.zeros(3))
+        while node.next():
+            while not node.local_step():
+                pass
+        return node.report.local_steps
+
+    assert simulate(rounds=3, compute=compute).run(work) == [steps] * 3
+
+
+def test_a_round_without_work_changes_nothing():
+    def work(swarm, _rank):
+        x = np.ones(3)
+        node = p2popt.Node(swarm, x)
+        while node.next():
+            node.local_step(0)
+        return list(x)
+
+    assert simulate(rounds=3).run(work) == [[1, 1, 1]] * 3
+
+
+@pytest.mark.parametrize(
+    "settings, g, size, message",
+    [
+        ({"every": 0}, None, 1, "the swarm has no key every"),
+        ({}, np.zeros(3), 1, "expected an own loop without g"),
+        ({}, None, -1, "size -1: expected 0 to"),
+        ({"method": "diloco:tau=5"}, None, 1, "cannot shorten the steps of a program"),
+    ],
+)
+def test_a_wrong_local_step_is_refused(settings, g, size, message):
+    def work(swarm, _rank):
+        node = p2popt.Node(swarm.replace(**settings), np.zeros(3), g)
+        node.next()
+        node.local_step(size)
+
+    with pytest.raises((p2popt.InvalidArgument, p2popt.NotSupported), match=message):
+        simulate(method="local-sgd:step=1").run(work)
+
+
+def test_nodes_with_other_times_do_not_connect():
+    with pytest.raises(p2popt.Refused, match="every"):
+        simulate().run(lambda swarm, rank: p2popt.Node(swarm.replace(every=1 + rank), np.zeros(3)).next())
