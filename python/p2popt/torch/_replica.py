@@ -30,6 +30,12 @@ def _return_free_memory() -> None:
         trim(ctypes.c_size_t(0))
 
 
+def _size_of_step(optimizer: torch.optim.Optimizer) -> float:
+    """The schedule of a fast node is ahead if it counts steps, so each step counts with its learning rate."""
+    rates = [group.get("lr") for group in optimizer.param_groups]
+    return sum(1.0 if rate is None else float(rate) for rate in rates)
+
+
 def adapt(swarm: Swarm, vector: Vector) -> Swarm:
     if len(swarm) == 2 and swarm["topology"] in ("ring", "path"):
         swarm = swarm.replace(topology="complete")  # the same graph, but neither node depends on the other
@@ -59,6 +65,8 @@ class Replica:
         trained, untrained = self._selection.split(model)
         statistics, tables = classify_buffers(model) if buffers == "mean" else ([], [])
         self.steps = 0  # local steps in this round
+        self._work = 0.0  # the sum of their sizes, if the time ends a round
+        self._optimizer, self._paced = optimizer, float(swarm["every"]) > 0
         self.running = True
         self._vector = vector = Vector(trained)
         vector.store()
@@ -99,6 +107,8 @@ class Replica:
             self.steps = saved["steps"]
             for parameter, value in zip(self._vector.parameters, saved["local"]):
                 real(parameter).copy_(value)
+            if self._paced and self.steps > 0:
+                self._report_step(saved["work"])
             return
         joins = self.node.round > 0
         robust = lib.p2p_swarm_tolerated(self.node.swarm.handle) > 0
@@ -121,12 +131,17 @@ class Replica:
             end = "rounds" if self.round >= self._rounds else self.node.end or "left"
             raise RunEnded(f"the run has ended after round {self.round}: {end}")
 
-    def after_step(self, every: int) -> bool:
-        """Count a step, and end the round after `every` steps. The result is that of `exchange`."""
+    def after_step(self, every: int | None) -> bool:
+        """Count a step, and end the round after `every` steps, or after its time. The result is that of `exchange`."""
         self.steps += 1
-        if self.steps >= every and self.round == 0:
+        if self.steps == (every or 1) and self.round == 0:
             self._compare_gradients()
-        return self.steps >= every and self.exchange()
+        due = self.steps >= every if every else self._report_step(_size_of_step(self._optimizer))
+        return due and self.exchange()
+
+    def _report_step(self, size: float) -> bool:
+        self._work += size
+        return self.node.local_step(size)
 
     def _compare_gradients(self) -> None:
         """Warn if the norms of the gradients have no variance, although the ranks have."""
@@ -145,7 +160,9 @@ class Replica:
 
         Return True if the optimizer now trains other parameters. All nodes find this in the same round.
         """
-        self.steps = 0
+        if self._paced and self.steps == 0:  # the first round of a new run
+            self._report_step(1)
+        self.steps, self._work = 0, 0.0
         self._advance()
         if self.running:
             self._statistics.average(self.node)
@@ -191,7 +208,7 @@ class Replica:
         """Return only tensors and numbers, which torch.load accepts with weights_only=True."""
         local = [real(parameter).clone() for parameter in self._vector.parameters] if self.steps > 0 else []
         state = {"round": self.round, "mask": self._selection.mask, "steps": self.steps, "local": local}
-        state["rank"] = self.node.swarm.rank
+        state.update(rank=self.node.swarm.rank, work=self._work)
         if self.node.round == 0:  # the method has no state yet
             start = self.node._point()
             return {**state, "start": torch.tensor(start)} if local and start is not None else {}

@@ -31,6 +31,19 @@ def _is_linear(optimizer: torch.optim.Optimizer) -> bool:
     return isinstance(optimizer, (torch.optim.SGD, torch.optim.ASGD))
 
 
+def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]:
+    """Return the swarm, and the steps in a round. None: the time of the swarm key `every` ends a round."""
+    if isinstance(every, str) and every[-1:].isalpha():
+        swarm = swarm.with_defaults(method="local-sgd", topology="complete").replace(every=every)
+    elif every is not None and not (isinstance(every, int) and every >= 1):
+        raise InvalidArgument(f"every={every!r}: expected a whole number of at least 1, or a time such as '30s'")
+    if float(swarm["every"]) == 0:
+        return swarm, every if isinstance(every, int) else 1
+    if isinstance(every, int):
+        raise InvalidArgument(f"every={every}, and the swarm key every={swarm['every']}s: expected one of them")
+    return swarm, None
+
+
 class Optimizer(torch.optim.Optimizer):
     """Wraps torch optimizers for local steps or gossip. The nodes combine their updates by the method of the swarm.
 
@@ -46,7 +59,8 @@ class Optimizer(torch.optim.Optimizer):
             gradients are exchanged.
         model: the module of these parameters, with equal shapes at all nodes.
         swarm: the description, with the rank or the key of this node. By default, the rounds have no limit.
-        every: number of steps in a round, at least 1.
+        every: number of steps in a round, at least 1. Or a time such as "30s", which each node fills with steps.
+            The default method is then local-sgd. Default: the swarm key `every`, or else one step.
         buffers: "mean" averages vectors of statistics after each round, as those of batch normalisation. Other
             buffers are copied at the start. "local" leaves all buffers to each node.
 
@@ -62,7 +76,7 @@ class Optimizer(torch.optim.Optimizer):
         optimizer: torch.optim.Optimizer | Sequence[torch.optim.Optimizer],
         model: torch.nn.Module,
         swarm: Swarm,
-        every: int = 1,
+        every: int | str | None = None,
         buffers: Literal["mean", "local"] = "mean",
     ) -> None:
         optimizers = optimizer if isinstance(optimizer, (list, tuple)) and optimizer else [optimizer]
@@ -71,8 +85,7 @@ class Optimizer(torch.optim.Optimizer):
         check_model(model)
         check_type(swarm, Swarm)
         check_buffers(buffers)
-        if not isinstance(every, int) or every < 1:
-            raise InvalidArgument(f"every={every!r}: expected a whole number of at least 1")
+        swarm, every = _schedule(swarm, every)
         if len(swarm) > 1 and (biased := [type(each).__name__ for each in optimizers if not _is_linear(each)]):
             logger.warning(_BIASED, " and ".join(biased))
         # The constructor of the base class is not called, because it would make parameter groups of its own.
