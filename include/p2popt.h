@@ -26,6 +26,7 @@
 #include <p2popt/reading.h>
 #include <p2popt/schema.h>
 #include <p2popt/simulator.h>
+#include <p2popt/statistics.h>
 #include <p2popt/status.h>
 #include <p2popt/suggestion.h>
 #include <p2popt/swarm.h>

@@ -189,6 +189,19 @@ p2pi_rows_square(const p2pi_rows *a, size_t row)
     return sum + a->ones;
 }
 
+void
+p2pi_rows_column_squares(const p2pi_rows *a, double *squares)
+{
+    memset(squares, 0, a->cols * sizeof *squares);
+    if (a->columns != NULL)
+        for (size_t k = 0; k < a->starts[a->rows]; k++)
+            squares[a->columns[k]] += a->values[k] * a->values[k];
+    else
+        for (const double *row = a->values; row < a->values + a->rows * a->cols; row += a->cols)
+            for (size_t k = 0; k < a->cols; k++)
+                squares[k] += row[k] * row[k];
+}
+
 size_t
 p2pi_rows_block(const p2pi_rows *a)
 {

@@ -82,6 +82,9 @@ void p2pi_rows_get(const p2pi_rows *a, size_t row, double *x);
 /** ||a||^2 of a row. */
 double p2pi_rows_square(const p2pi_rows *a, size_t row);
 
+/** squares[k] = the sum of the squares of stored column k. */
+void p2pi_rows_column_squares(const p2pi_rows *a, double *squares);
+
 /** Largest eigenvalue of A'A / rows, not below it, at most 1e-9 above (relative). P2P_ENOMEM. */
 p2p_status p2pi_rows_largest(const p2pi_rows *a, double *value);
 

@@ -7,7 +7,8 @@
 #include "model/model_encode.h"
 #include "model/model_json.h"
 #include "model/model_npz.h"
-#include "problem/problems.h"
+#include "statistics/families.h"
+#include "statistics/term_table.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -57,6 +58,12 @@ p2p_model_describe(const p2p_model *self)
     return &self->info;
 }
 
+const p2p_statistics *
+p2p_model_statistics(const p2p_model *self)
+{
+    return self != NULL ? self->statistics : NULL;
+}
+
 /* ---- the model of a problem */
 
 static p2p_status
@@ -97,6 +104,17 @@ name_columns(p2p_schema *schema, const p2p_column *columns)
     return P2P_OK;
 }
 
+/* Returns 0 without memory. */
+static int
+add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_fit *fit)
+{
+    const json_t *names = json_object_get(self->document, "features");
+
+    return !p2pi_has_coefficient_table(problem) ||
+           json_object_set_new(self->document, "statistics",
+                               p2pi_term_table_encode(problem, &self->predictor, names, fit)) == 0;
+}
+
 static p2p_status
 take_solution(p2p_model *self, const p2p_problem *problem, const double *x, const p2p_training *training)
 {
@@ -113,7 +131,7 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
         return st;
     self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL,
                                        data != NULL ? data->differences : NULL, training);
-    if (self->document == NULL)
+    if (self->document == NULL || (predicts && !add_statistics(self, problem, training->fit)))
         return p2p_fail(P2P_ENOMEM, "no memory for the model");
     return predicts ? p2pi_model_decode(self) : P2P_OK;
 }

@@ -2,6 +2,7 @@
 
 #include "model/model_npz.h"
 #include "model/model_scores.h"
+#include "statistics/term_table.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -214,6 +215,8 @@ p2pi_model_decode(p2p_model *self)
     take_run(self);
     if ((st = take_settings(self)) != P2P_OK || (st = take_columns(self)) != P2P_OK ||
         (st = take_classes(self)) != P2P_OK ||
+        (st = p2pi_term_table_decode(&self->statistics, json_object_get(self->document, "statistics"),
+                                     self->arena)) != P2P_OK ||
         (st = take_texts(self, self->document, "warnings", &self->info.warnings, &self->info.warning_count)) !=
             P2P_OK)
         return st;

@@ -6,6 +6,7 @@
 #include "problem/predictor.h"
 
 #include <jansson.h>
+#include <p2popt/statistics.h>
 
 #define P2PI_MODEL_FORMAT "p2popt model 1"
 /* The words for p2p_model_kind, p2p_scale and p2p_missing, and for p2p_end from P2P_END_ROUNDS on. */
@@ -21,7 +22,8 @@ struct p2p_model {
     p2pi_predictor predictor;
     p2p_schema schema;
     p2p_model_info info;
-    const char *data_spec; /* of the training; NULL: unknown */
+    const p2p_statistics *statistics; /* NULL: none */
+    const char *data_spec;            /* of the training; NULL: unknown */
 };
 
 #endif

@@ -1,8 +1,10 @@
 /* Functions of a node that callbacks and other threads may call while it runs. */
 #include "base/host.h"
+#include "node/protocol/verdict.h"
 #include "node/stepping.h"
 #include "swarm/description.h"
 
+#include <p2popt/statistics.h>
 #include <string.h>
 
 void
@@ -89,6 +91,17 @@ p2p_node_solution(const p2p_node *self)
         return (p2p_view){ NULL, 0, P2P_F64 };
     P2PI_TURN(self->turns);
     return p2pi_machine_solution(self->driver.machine);
+}
+
+void
+p2p_node_fit(const p2p_node *self, p2p_fit *out)
+{
+    if (out != NULL)
+        *out = (p2p_fit){ .rows = 0 };
+    if (self == NULL || out == NULL)
+        return;
+    P2PI_TURN(self->turns);
+    *out = p2pi_verdict_fit(self->driver.machine);
 }
 
 const p2p_data *

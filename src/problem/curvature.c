@@ -102,13 +102,7 @@ p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double larg
 
     if (squares == NULL)
         return p2pi_fail_memory("problem", (a->cols + 1) * sizeof *squares);
-    for (size_t i = 0; i < a->rows; i++) {
-        const size_t first = a->columns != NULL ? a->starts[i] : i * a->cols;
-        const size_t end = a->columns != NULL ? a->starts[i + 1] : first + a->cols;
-
-        for (size_t k = first; k < end; k++)
-            squares[a->columns != NULL ? a->columns[k] : k - first] += a->values[k] * a->values[k];
-    }
+    p2pi_rows_column_squares(a, squares);
     squares[a->cols] = a->ones ? (double)a->rows : 0;
     if (largest > 0)
         self->diagonal_share =

@@ -5,15 +5,20 @@
 #include "solve/equilibrium_solver.h"
 #include "solve/objective_state.h"
 #include "solve/proximal_solver.h"
+#include "solve/regression_solver.h"
 #include "solve/smooth_solver.h"
 
 #include <math.h>
+#include <p2popt/statistics.h>
 
 static p2p_status
-run_solver(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x)
+run_solver(p2p_objective *self, p2pi_solver_progress *progress, double *x)
 {
+    const p2pi_mean_problem *f = &self->mean;
     const unsigned flags = p2p_problem_flags(f->parts[0]);
 
+    if (p2p_problem_is_plain_fit(f->parts[0]))
+        return p2pi_solve_regression(self, progress, x);
     if (flags & P2P_PROBLEM_GAME)
         return p2pi_solve_equilibrium(f, progress, x);
     return flags & P2P_PROBLEM_PROX ? p2pi_solve_proximal(f, progress, x) : p2pi_solve_smooth(f, progress, x);
@@ -62,6 +67,6 @@ p2p_objective_solve(p2p_objective *self, const p2p_solver_config *config, double
         return p2p_fail(P2P_EINVAL, "solver: tolerance %g: expected a number from 0", progress.config.tolerance);
     if (self->mean.count == 0)
         return p2p_fail(P2P_ENOTSUP, "no node is left");
-    st = run_solver(&self->mean, &progress, x);
+    st = run_solver(self, &progress, x);
     return st == P2P_OK && result != NULL ? describe(self, &progress, x, result) : st;
 }

@@ -34,3 +34,9 @@ p2pi_verdict_asks_to_stop(const p2pi_machine *self)
     return meets_tolerance(self, &c) && c.nodes < p2p_swarm_size(node->swarm) && c.nodes == node->graph.reached &&
            node->now - node->graph.changed_at >= node->values->return_timeout;
 }
+
+p2p_fit
+p2pi_verdict_fit(const p2pi_machine *self)
+{
+    return self->engine != NULL ? p2pi_engine_conclusion(self->engine).fit : (p2p_fit){ .rows = 0 };
+}

@@ -1,0 +1,83 @@
+/*
+ * The table of coefficients of a regression, with standard errors, intervals and p-values. p2popt-regression(7) has the
+ * formulas. Pass the fit of a node or of an objective to p2p_model_new, and get the table from the model.
+ */
+#ifndef P2POPT_STATISTICS_H
+#define P2POPT_STATISTICS_H
+
+#include <p2popt/fit.h>
+#include <p2popt/model.h>
+#include <p2popt/objective.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- fits */
+
+/**
+ * Returns 1 for a regression without a penalty, on a table or on rows from memory, with at most 1024 doubles in x.
+ * p2p_objective_solve and the method `newton` then fail with P2P_EDIVERGED if there is no unique maximum of the
+ * likelihood. The message names the column and the remedy.
+ */
+P2P_API int p2p_problem_is_plain_fit(const p2p_problem *problem);
+
+/**
+ * Get the fit at p2p_node_solution, after the run. Its standard errors belong to the node. The member `rows` is 0 if
+ * the method is not `newton`, or has not converged.
+ */
+P2P_API void p2p_node_fit(const p2p_node *self, p2p_fit *out);
+
+/**
+ * Compute the fit at x, which any method may have found. Its standard errors belong to the objective, until the next
+ * call. The member `rows` is 0 if the model has no table of coefficients, or if x is more than a hundredth of a standard
+ * error from the minimiser.
+ *
+ * @return P2P_OK; P2P_EINVAL: an argument is NULL; P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_objective_fit(p2p_objective *self, const double *x, p2p_fit *out);
+
+/* ---- the table */
+
+/** A row of the table, in the units of the file. A number is NaN if the model does not have it. */
+typedef struct {
+    const char *name; /* "(intercept)", "age" or "smoker=yes" */
+    int is_reference; /* the other levels of the column are compared with this one. Its estimate is 0 */
+    double estimate, standard_error;
+    double low, high;                    /* the Wald interval for a confidence of 95 % */
+    double statistic, p_value;           /* z, or t for a linear model. The test is two-sided */
+    double ratio, ratio_low, ratio_high; /* exp of estimate, low and high */
+} p2p_term;
+
+typedef struct {
+    size_t size;       /* sizeof(p2p_statistics) of the library */
+    const char *model; /* such as "logistic regression" */
+    const char *ratio; /* "odds ratio", "rate ratio" or "hazard ratio"; NULL: a linear model */
+    const char *note;  /* why there are no standard errors; NULL: there are some */
+    const p2p_term *terms;
+    size_t term_count;
+    int has_intercept; /* it is the first term */
+    p2p_fit fit;       /* without `errors`. An unknown number is NaN */
+} p2p_statistics;
+
+/**
+ * Get the table, which belongs to the model. NULL: the model is no linear, logistic, Poisson or Cox regression, has more
+ * than 1024 parameters, or is that of a sample or a LIBSVM file.
+ */
+P2P_API const p2p_statistics *p2p_model_statistics(const p2p_model *self);
+
+/** Write the terms as CSV. The file appears whole or not at all. P2P_EIO. */
+P2P_API p2p_status p2p_statistics_write(const p2p_statistics *self, const char *path);
+
+#define P2P_STATISTICS_LINE 256
+
+/**
+ * Format the table for people, with at most `most` terms. Each line ends with a newline. The text is cut if cap is below
+ * P2P_STATISTICS_LINE times (terms + 4).
+ */
+P2P_API void p2p_statistics_format(const p2p_statistics *self, size_t most, char *text, size_t cap);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

@@ -1,0 +1,153 @@
+#include "statistics/term_table.h"
+
+#include "base/json/json_values.h"
+#include "statistics/distributions.h"
+#include "statistics/families.h"
+
+#include <math.h>
+
+#define NUMBER(type, member) #member, offsetof(type, member)
+
+const p2pi_named_number p2pi_term_numbers[] = {
+    { NUMBER(p2p_term, estimate) },   { NUMBER(p2p_term, standard_error) },
+    { NUMBER(p2p_term, low) },        { NUMBER(p2p_term, high) },
+    { NUMBER(p2p_term, statistic) },  { NUMBER(p2p_term, p_value) },
+    { NUMBER(p2p_term, ratio) },      { NUMBER(p2p_term, ratio_low) },
+    { NUMBER(p2p_term, ratio_high) }, { NULL, 0 },
+};
+static const p2pi_named_number fit_numbers[] = {
+    { NUMBER(p2p_fit, rows) },     { NUMBER(p2p_fit, events) },
+    { NUMBER(p2p_fit, deviance) }, { NUMBER(p2p_fit, log_likelihood) },
+    { NUMBER(p2p_fit, aic) },      { NUMBER(p2p_fit, dispersion) },
+    { NUMBER(p2p_fit, degrees) },  { NULL, 0 },
+};
+
+static const p2p_fit unknown_fit = { NAN, NAN, NAN, NAN, NAN, NAN, NAN, NULL };
+static const double significance = 0.05;
+
+/* ---- encoding */
+
+typedef struct {
+    const p2p_problem *problem;
+    const p2p_fit *fit;
+    double critical; /* half the width of an interval, in standard errors */
+} inference;
+
+static json_t *
+with_numbers(json_t *object, const p2pi_named_number *numbers, const void *values)
+{
+    for (const p2pi_named_number *n = numbers; n->name != NULL; n++)
+        json_object_set_new(object, n->name, json_number(p2pi_named_number_get(n, values)));
+    return object;
+}
+
+static json_t *
+term_json(const inference *self, const char *name, size_t entry, double estimate)
+{
+    const int is_reference = p2pi_problem_is_reference(self->problem, entry);
+    const double error = self->fit->errors != NULL && !is_reference ? self->fit->errors[entry] : NAN;
+    const double unit = p2pi_model_family_of(self->problem)->ratio != NULL ? 1 : NAN;
+    p2p_term t = { .estimate = estimate,
+                   .standard_error = error,
+                   .low = estimate - self->critical * error,
+                   .high = estimate + self->critical * error,
+                   .statistic = estimate / error };
+
+    t.p_value = p2pi_two_sided_p(t.statistic, self->fit->degrees);
+    t.ratio = unit * exp(t.estimate);
+    t.ratio_low = unit * exp(t.low);
+    t.ratio_high = unit * exp(t.high);
+    return with_numbers(json_pack("{s:s, s:b}", "term", name, "reference", is_reference), p2pi_term_numbers, &t);
+}
+
+static const char *
+note_of(const inference *self)
+{
+    if (!p2pi_problem_is_plain(self->problem))
+        return "the model has a penalty, which biases its estimates";
+    if (isnan(self->fit->rows))
+        return "they need a fit that has converged, and a single node has the summed Hessian only with the method "
+               "newton";
+    if (isnan(self->fit->deviance))
+        return "the rows of the sites have different weights, so this is no maximum-likelihood fit; use "
+               "weights=samples";
+    return self->fit->errors == NULL ? "the model has as many coefficients as rows" : NULL;
+}
+
+json_t *
+p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, const json_t *names,
+                       const p2p_fit *fit)
+{
+    const p2pi_model_family *family = p2pi_model_family_of(problem);
+    const double *coefficients = model->arrays[0].data, *intercept = model->arrays[1].data;
+    const int has_intercept = problem->layer_count > 1;
+    inference self = { problem, fit != NULL && fit->rows > 0 ? fit : &unknown_fit, 0 };
+    json_t *terms = json_array(), *table;
+
+    self.critical = p2pi_critical_value(significance, self.fit->degrees);
+    if (has_intercept)
+        json_array_append_new(terms, term_json(&self, "(intercept)", problem->dim - 1, *intercept));
+    for (size_t k = 0; k < json_array_size(names); k++)
+        json_array_append_new(terms,
+                              term_json(&self, json_string_value(json_array_get(names, k)), k, coefficients[k]));
+    table = json_pack("{s:s, s:s?, s:s?, s:b}", "model", family->name, "ratio", family->ratio, "note", note_of(&self),
+                      "has_intercept", has_intercept);
+    if (json_object_set_new(with_numbers(table, fit_numbers, self.fit), "terms", terms) == 0)
+        return table;
+    json_decref(table);
+    return NULL;
+}
+
+/* ---- decoding */
+
+static const char *
+text_of(const json_t *object, const char *member)
+{
+    return json_string_value(json_object_get(object, member));
+}
+
+static void
+take_numbers(void *values, const p2pi_named_number *numbers, const json_t *object)
+{
+    for (const p2pi_named_number *n = numbers; n->name != NULL; n++) {
+        const json_t *number = json_object_get(object, n->name);
+
+        *(double *)((char *)values + n->offset) = json_is_number(number) ? json_number_value(number) : NAN;
+    }
+}
+
+p2p_status
+p2pi_term_table_decode(const p2p_statistics **out, const json_t *table, p2pi_arena *arena)
+{
+    const json_t *list = json_object_get(table, "terms");
+    const size_t count = json_array_size(list);
+    p2p_statistics *self;
+    p2p_term *terms;
+    int is_valid = count > 0 && text_of(table, "model") != NULL;
+
+    *out = NULL;
+    if (table == NULL)
+        return P2P_OK;
+    if ((self = p2pi_arena_take(arena, sizeof *self)) == NULL ||
+        (terms = p2pi_arena_array(arena, count, sizeof *terms)) == NULL)
+        return P2P_ENOMEM;
+    *self = (p2p_statistics){ sizeof *self,
+                              text_of(table, "model"),
+                              text_of(table, "ratio"),
+                              text_of(table, "note"),
+                              terms,
+                              count,
+                              .has_intercept = json_is_true(json_object_get(table, "has_intercept")) };
+    take_numbers(&self->fit, fit_numbers, table);
+    for (size_t k = 0; k < count; k++) {
+        const json_t *term = json_array_get(list, k);
+
+        is_valid &= (terms[k].name = text_of(term, "term")) != NULL;
+        terms[k].is_reference = json_is_true(json_object_get(term, "reference"));
+        take_numbers(&terms[k], p2pi_term_numbers, term);
+    }
+    if (!is_valid)
+        return p2p_fail(P2P_EPARSE, "\"statistics\": expected a model, and terms with names; see p2popt-model(5)");
+    *out = self;
+    return P2P_OK;
+}

@@ -1,0 +1,36 @@
+/* The member "statistics" of model.json. */
+#ifndef P2PI_TERM_TABLE_H
+#define P2PI_TERM_TABLE_H
+
+#include "problem/problems.h"
+
+#include <jansson.h>
+#include <p2popt/statistics.h>
+
+/** A number of a struct, with its name in JSON and CSV. A list ends with a NULL name. */
+typedef struct {
+    const char *name;
+    size_t offset;
+} p2pi_named_number;
+
+extern const p2pi_named_number p2pi_term_numbers[];
+
+static inline double
+p2pi_named_number_get(const p2pi_named_number *number, const void *object)
+{
+    return *(const double *)((const char *)object + number->offset);
+}
+
+/**
+ * Make the table of a problem with p2pi_has_coefficient_table. Returns NULL without memory.
+ *
+ * @param model in the units of the file.
+ * @param names the list of the names of the features.
+ * @param fit   may be NULL.
+ */
+json_t *p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, const json_t *names,
+                               const p2p_fit *fit);
+/** The result is in the arena, and borrows texts from the table. NULL if the table is. P2P_EPARSE, P2P_ENOMEM. */
+p2p_status p2pi_term_table_decode(const p2p_statistics **out, const json_t *table, p2pi_arena *arena);
+
+#endif

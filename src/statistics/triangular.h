@@ -1,0 +1,37 @@
+/*
+ * Upper triangular matrices, and the upper halves of symmetric ones, packed by columns. All nodes must compute the same
+ * bits from the same sums, so these functions use no BLAS.
+ */
+#ifndef P2PI_TRIANGULAR_H
+#define P2PI_TRIANGULAR_H
+
+#include <stddef.h>
+
+/** Entries of a matrix with n columns. This is also the index at which column n begins. */
+static inline size_t
+p2pi_triangle(size_t n)
+{
+    return n * (n + 1) / 2;
+}
+
+static inline double
+p2pi_triangle_diagonal(const double *t, size_t k)
+{
+    return t[p2pi_triangle(k) + k];
+}
+
+void p2pi_triangle_identity(size_t n, double *t);
+/** Replace a symmetric A by R, with R'R = A. The square of diagonal entry k is raised to at least least[k] > 0. */
+void p2pi_triangle_factor(size_t n, double *a, const double *least);
+/** T = T R^-1. */
+void p2pi_triangle_divide(size_t n, double *t, const double *r);
+/** y = R'^-1 y. */
+void p2pi_triangle_solve(size_t n, const double *r, double *y);
+/** z = T y. */
+void p2pi_triangle_times(size_t n, const double *t, const double *y, double *z);
+/** z = T'y. */
+void p2pi_triangle_transposed_times(size_t n, const double *t, const double *y, double *z);
+/** z = the diagonal of T T'. */
+void p2pi_triangle_row_squares(size_t n, const double *t, double *z);
+
+#endif
