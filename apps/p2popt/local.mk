@@ -41,6 +41,7 @@ p2popt_SOURCES = \
 	%D%/plot/curve_set.c %D%/plot/curve_set.h \
 	%D%/plot/plot_command.c \
 	%D%/plot/runs_page.c %D%/plot/runs_page.h \
+	%D%/run/coefficient_table.c %D%/run/coefficient_table.h \
 	%D%/run/failed_sites.c %D%/run/failed_sites.h \
 	%D%/run/failure_reasons.c %D%/run/failure_reasons.h \
 	%D%/run/folder_lock.c %D%/run/folder_lock.h \

@@ -1,6 +1,7 @@
 #include "operate/earlier_result.h"
 
 #include "common/output_file.h"
+#include "run/coefficient_table.h"
 
 #include <errno.h>
 #include <string.h>
@@ -46,7 +47,8 @@ earlier_result_keep(const char *folder, size_t rank)
         snprintf(aside, sizeof aside, "%s/earlier-%u", folder, ++number);
     while (has_file(aside, vector));
     if ((st = output_folder(aside)) != P2P_OK || (st = move(folder, aside, "model.json")) != P2P_OK ||
-        (st = move(folder, aside, curve)) != P2P_OK || (st = move(folder, aside, vector)) != P2P_OK)
+        (st = move(folder, aside, COEFFICIENT_FILE)) != P2P_OK || (st = move(folder, aside, curve)) != P2P_OK ||
+        (st = move(folder, aside, vector)) != P2P_OK)
         return st;
     fprintf(stderr, "p2popt node: the earlier result is now in %s\n", aside);
     return P2P_OK;

@@ -452,6 +452,8 @@ conclude(node_run *run, p2p_status st)
     if (!run->request.json && run->request.output != NULL && outcome.x.data != NULL && written == EXIT_OK)
         terminal_line(stdout, "results in %s: model.json, node-%u.jsonl, node-%u.npy", run->request.output,
                       (unsigned)rank, (unsigned)rank);
+    if (!run->request.json && st == P2P_OK)
+        node_model_print(&outcome, stdout);
     site_shares_warn(&outcome.shares, node_command.name);
     failed_sites_print(&run->failed, run->swarm, run->request.json ? stderr : stdout);
     if (command_flush(&node_command) != EXIT_OK)

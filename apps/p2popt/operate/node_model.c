@@ -52,18 +52,19 @@ node_model_choose(node_outcome *o, const last_model *kept)
 
     o->x = end != P2P_END_FAILED ? p2p_node_solution(o->node) : (p2p_view){ 0 };
     o->round = o->last->round;
+    if (end < P2P_END_STOPPED)
+        p2p_node_fit(o->node, &o->fit);
     if (end >= P2P_END_STOPPED && kept->round > 0) {
         o->x = p2p_view_of(kept->x);
         o->round = kept->round;
     }
 }
 
-p2p_status
-node_model_write(const node_outcome *o, const char *folder)
+/* The result borrows from `s`. */
+static model_output
+model_of(const node_outcome *o, const solved *s)
 {
     const int estimated = isnan(o->last->objective) && has_estimate(o);
-    solved s = { NULL, NULL };
-    p2p_status st = p2p_node_data(o->node) != NULL ? open_solved(&s, o) : P2P_OK;
     p2p_training training = { .problem = p2p_swarm_get(o->swarm, "problem"),
                               .data = p2p_swarm_get(o->swarm, "data"),
                               .nodes = p2p_swarm_size(o->swarm),
@@ -75,13 +76,37 @@ node_model_write(const node_outcome *o, const char *folder)
                               .reached = model_output_reached(o->reached),
                               .rounds = o->round,
                               .tolerated = p2p_swarm_tolerated(o->swarm),
-                              .end = p2p_node_end(o->node) };
+                              .end = p2p_node_end(o->node),
+                              .fit = &o->fit };
 
     site_shares_describe(&o->shares, &training);
+    return (model_output){ s->problem, s->x, training, o->failed };
+}
+
+p2p_status
+node_model_write(const node_outcome *o, const char *folder)
+{
+    solved s = { NULL, NULL };
+    p2p_status st = p2p_node_data(o->node) != NULL ? open_solved(&s, o) : P2P_OK;
+    const model_output model = model_of(o, &s);
+
     if (st == P2P_OK)
-        st = model_output_write_in(&(model_output){ s.problem, s.x, training, o->failed }, folder);
+        st = model_output_write_in(&model, folder);
     close_solved(&s);
     return st;
+}
+
+void
+node_model_print(const node_outcome *o, FILE *out)
+{
+    solved s = { NULL, NULL };
+
+    if (o->x.data != NULL && p2p_node_data(o->node) != NULL && open_solved(&s, o) == P2P_OK) {
+        const model_output model = model_of(o, &s);
+
+        model_output_print(&model, out);
+    }
+    close_solved(&s);
 }
 
 void

@@ -1,5 +1,7 @@
 #include "run/model_output.h"
 
+#include "run/coefficient_table.h"
+
 #include <stdlib.h>
 
 p2p_tolerance_state
@@ -10,7 +12,7 @@ model_output_reached(int reached)
 
 /* Both lists have space for all nodes. */
 static p2p_status
-make_model(p2p_model **out, const model_output *self, p2p_absence *absences, uint32_t *unconfirmed)
+make_with_lists(p2p_model **out, const model_output *self, p2p_absence *absences, uint32_t *unconfirmed)
 {
     p2p_training training = self->training;
 
@@ -25,29 +27,53 @@ make_model(p2p_model **out, const model_output *self, p2p_absence *absences, uin
     return p2p_model_new(out, self->problem, self->x, &training);
 }
 
-p2p_status
-model_output_write(const model_output *self, const char *path)
+static p2p_status
+make_model(p2p_model **out, const model_output *self)
 {
     p2p_absence *absences = calloc(self->training.nodes, sizeof *absences);
     uint32_t *unconfirmed = calloc(self->training.nodes, sizeof *unconfirmed);
-    p2p_model *model = NULL;
-    p2p_status st;
+    const p2p_status st = absences != NULL && unconfirmed != NULL ? make_with_lists(out, self, absences, unconfirmed)
+                                                                  : p2p_fail(P2P_ENOMEM, "no memory for the model");
 
-    if (absences == NULL || unconfirmed == NULL)
-        st = p2p_fail(P2P_ENOMEM, "%s: no memory", path);
-    else if ((st = make_model(&model, self, absences, unconfirmed)) == P2P_OK)
-        st = p2p_model_write(model, path);
-    p2p_model_destroy(&model);
     free(absences);
     free(unconfirmed);
     return st;
 }
 
 p2p_status
+model_output_write(const model_output *self, const char *path)
+{
+    p2p_model *model = NULL;
+    p2p_status st = make_model(&model, self);
+
+    if (st == P2P_OK)
+        st = p2p_model_write(model, path);
+    p2p_model_destroy(&model);
+    return st;
+}
+
+p2p_status
 model_output_write_in(const model_output *self, const char *folder)
 {
+    p2p_model *model = NULL;
+    p2p_status st = make_model(&model, self);
     char path[4200];
 
     snprintf(path, sizeof path, "%s/model.json", folder);
-    return model_output_write(self, path);
+    if (st == P2P_OK && (st = p2p_model_write(model, path)) == P2P_OK)
+        st = coefficient_table_write(model, folder);
+    p2p_model_destroy(&model);
+    return st;
+}
+
+/* The model of a network is large, and has no table. */
+void
+model_output_print(const model_output *self, FILE *out)
+{
+    p2p_model *model = NULL;
+
+    if (self->problem != NULL && !(p2p_problem_flags(self->problem) & P2P_PROBLEM_NETWORK) &&
+        make_model(&model, self) == P2P_OK)
+        coefficient_table_print(model, out);
+    p2p_model_destroy(&model);
 }

@@ -16,7 +16,9 @@ typedef struct {
 p2p_tolerance_state model_output_reached(int reached);
 
 p2p_status model_output_write(const model_output *self, const char *path);
-/** Write FOLDER/model.json. */
+/** Write FOLDER/model.json, and the table of coefficients if the model has one. */
 p2p_status model_output_write_in(const model_output *self, const char *folder);
+/** Print the table of coefficients if the model has one. */
+void model_output_print(const model_output *self, FILE *out);
 
 #endif

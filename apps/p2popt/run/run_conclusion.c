@@ -20,9 +20,8 @@ is_written(local_run *run, p2p_status st)
     return st == P2P_OK;
 }
 
-/* Returns 1 if all files were written. */
-static int
-write_results(local_run *run, const run_outcome *o, double *x)
+static model_output
+model_of(const local_run *run, const run_outcome *o, const double *x)
 {
     const p2p_training training = { .problem = p2p_swarm_get(run->swarm, "problem"),
                                     .data = p2p_swarm_get(run->swarm, "data"),
@@ -34,13 +33,23 @@ write_results(local_run *run, const run_outcome *o, double *x)
                                     .rounds = o->last.round,
                                     .ignored = run->is_byzantine,
                                     .tolerated = p2p_swarm_tolerated(run->swarm),
-                                    .end = o->end };
+                                    .end = o->end,
+                                    .fit = &run->fit };
     model_output model = { local_objective_first(run->objective), x, training, &run->failed };
+
+    site_shares_describe(&o->shares, &model.training);
+    return model;
+}
+
+/* Returns 1 if all files were written. */
+static int
+write_results(local_run *run, const run_outcome *o, double *x)
+{
+    const model_output model = model_of(run, o, x);
     const p2p_array solution = { x, o->dim, 1, 1, P2P_F64 };
     char path[4200];
     int written;
 
-    site_shares_describe(&o->shares, &model.training);
     snprintf(path, sizeof path, "%s/solution.npy", run->request.output);
     written = is_written(run, o->end != P2P_END_FAILED ? output_commit_with(&run->rounds, &solution, path)
                                                        : p2p_array_write(&solution, path));
@@ -215,6 +224,17 @@ fit_of(const local_run *run, const double *x)
 }
 
 static void
+print_summary(const local_run *run, const run_outcome *o, const double *x)
+{
+    const model_output model = model_of(run, o, x);
+
+    run_print_summary(o);
+    if (o->output != NULL)
+        short_form_print_next(&run->request.table);
+    model_output_print(&model, stdout);
+}
+
+static void
 report_solution(local_run *run, double seconds, double *x)
 {
     run_outcome outcome = outcome_of(run, seconds);
@@ -222,6 +242,7 @@ report_solution(local_run *run, double seconds, double *x)
     p2p_monitor_result(run->monitor, x, NULL);
     if (outcome.lost > 0)
         measure_again(run, &outcome, x);
+    is_written(run, p2p_objective_fit(run->objective, x, &run->fit));
     outcome.output = run->request.output != NULL && write_results(run, &outcome, x) ? run->request.output : NULL;
     if (run->request.saving.resume && outcome.last.resumed >= strtoul(p2p_swarm_get(run->swarm, "rounds"), NULL, 10))
         fprintf(stderr, "p2popt run: nothing left to do: the checkpoints are from round %u, and --rounds is %s\n",
@@ -234,9 +255,7 @@ report_solution(local_run *run, double seconds, double *x)
     if (run->request.json)
         run_print_json(&outcome);
     else
-        run_print_summary(&outcome);
-    if (!run->request.json && outcome.output != NULL)
-        short_form_print_next(&run->request.table);
+        print_summary(run, &outcome, x);
     site_shares_warn(&outcome.shares, run->request.command->name);
     explain_slowness(run, &outcome, x);
 }

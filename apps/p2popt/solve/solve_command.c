@@ -83,6 +83,7 @@ typedef struct {
     size_t count, dim;
     double *x;
     p2p_solver_result found;
+    p2p_fit fit;
     double smoothness, convexity, accuracy, validation; /* NaN: none */
     double seconds;
 } solution;
@@ -200,7 +201,7 @@ describe(solution *s)
     }
     s->accuracy = p2p_objective_accuracy(s->objective, s->x);
     p2p_objective_validate(s->objective, s->x, &validation_value, &s->validation);
-    return P2P_OK;
+    return p2p_objective_fit(s->objective, s->x, &s->fit);
 }
 
 /* ---- answers */
@@ -228,15 +229,23 @@ ends_with(const char *text, const char *ending)
     return strlen(text) >= strlen(ending) && strcmp(text + strlen(text) - strlen(ending), ending) == 0;
 }
 
-static p2p_status
-write_results(const solution *s, const request *r)
+static model_output
+model_of(const solution *s, const request *r)
 {
     const p2p_training training = { .problem = r->problem,
                                     .data = r->data,
                                     .nodes = s->count,
                                     .value = s->found.value,
-                                    .reached = model_output_reached(s->found.converged) };
-    const model_output model = { s->parts[0], s->x, training, NULL };
+                                    .reached = model_output_reached(s->found.converged),
+                                    .fit = &s->fit };
+
+    return (model_output){ s->parts[0], s->x, training, NULL };
+}
+
+static p2p_status
+write_results(const solution *s, const request *r)
+{
+    const model_output model = model_of(s, r);
     struct stat about;
     char path[4200];
     p2p_status st, vector;
@@ -290,6 +299,8 @@ print_json(const solution *s, const request *r)
 static void
 print_text(const solution *s, const request *r, int written)
 {
+    const model_output model = model_of(s, r);
+
     printf("problem        %s, dimension %zu\n", p2p_problem_spec(s->parts[0]), s->dim);
     if (r->data != NULL)
         printf("data           %s, %zu rows of %zu features\n", r->data, p2p_data_rows(s->whole),
@@ -314,6 +325,7 @@ print_text(const solution *s, const request *r, int written)
         printf("written        %s\n", r->output);
         short_form_print_next(r->table);
     }
+    model_output_print(&model, stdout);
 }
 
 static p2p_status

@@ -1,0 +1,44 @@
+#include "run/coefficient_table.h"
+
+#include <string.h>
+#include <unistd.h>
+
+enum { PRINTED_MAX = 60 };
+
+/* A file of the user may have the same name. */
+static int
+is_table(const char *path)
+{
+    static const char header[] = "term,estimate,standard_error,low,high,";
+    char line[sizeof header] = "";
+    FILE *file = fopen(path, "re");
+    const int has_header = file != NULL && fgets(line, sizeof line, file) != NULL && strcmp(line, header) == 0;
+
+    if (file != NULL)
+        fclose(file);
+    return has_header;
+}
+
+p2p_status
+coefficient_table_write(const p2p_model *model, const char *folder)
+{
+    const p2p_statistics *table = p2p_model_statistics(model);
+    char path[4200];
+
+    snprintf(path, sizeof path, "%s/" COEFFICIENT_FILE, folder);
+    if (table != NULL)
+        return p2p_statistics_write(table, path);
+    if (is_table(path))
+        unlink(path);
+    return P2P_OK;
+}
+
+void
+coefficient_table_print(const p2p_model *model, FILE *out)
+{
+    char text[P2P_STATISTICS_LINE * (PRINTED_MAX + 4)];
+
+    p2p_statistics_format(p2p_model_statistics(model), PRINTED_MAX, text, sizeof text);
+    if (text[0] != '\0')
+        fprintf(out, "\n%s", text);
+}

@@ -1,0 +1,14 @@
+/* The table of coefficients of a model, as a file and in the terminal. */
+#ifndef COEFFICIENT_TABLE_H
+#define COEFFICIENT_TABLE_H
+
+#include <p2popt.h>
+#include <stdio.h>
+
+#define COEFFICIENT_FILE "coefficients.csv"
+
+/** Write it in the folder. If the model has none, the table of an earlier model is removed. P2P_EIO. */
+p2p_status coefficient_table_write(const p2p_model *model, const char *folder);
+void coefficient_table_print(const p2p_model *model, FILE *out);
+
+#endif
