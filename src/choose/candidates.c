@@ -6,8 +6,6 @@ enum { COMPLETE = 1, STAR = 2, EXPONENTIAL = 4, RING = 8, ONE_PEER = 16, GRAPHS 
 enum { HUB = COMPLETE | STAR, GOSSIP = COMPLETE | EXPONENTIAL | RING };
 static const char *const graphs[GRAPHS] = { "complete", "star", "exponential", "ring", "one-peer" };
 
-enum { COMPLETE_NODES_MAX = 64 };
-
 /* Short names keep each row on one line. */
 #define IF(name) P2PI_IF_##name
 #define LAW(name) P2PI_LAW_##name
@@ -112,7 +110,7 @@ static unsigned
 suitable_graphs(const p2pi_situation *self)
 {
     const unsigned unsuitable =
-        (self->flags & P2PI_IF_RELIABLE ? 0u : STAR) | (self->choice.nodes > COMPLETE_NODES_MAX ? COMPLETE : 0u);
+        (self->flags & P2PI_IF_RELIABLE ? 0u : STAR) | (self->choice.nodes > P2PI_COMPLETE_NODES_MAX ? COMPLETE : 0u);
 
     if (self->flags & P2PI_IF_PACED)
         return COMPLETE;
@@ -127,7 +125,7 @@ static p2p_status
 visit_graphs(const p2pi_situation *situation, const p2pi_candidate *c, p2pi_candidate_fn *visit, void *user)
 {
     const unsigned suitable = c->graphs & suitable_graphs(situation);
-    const unsigned chosen = suitable != 0 || situation->choice.nodes > COMPLETE_NODES_MAX ? suitable : COMPLETE;
+    const unsigned chosen = suitable != 0 || situation->choice.nodes > P2PI_COMPLETE_NODES_MAX ? suitable : COMPLETE;
     p2p_status st = P2P_OK;
 
     if (!p2pi_situation_topology_is_free(situation))

@@ -2,11 +2,13 @@
 
 #include "base/host.h"
 #include "base/sized.h"
+#include "data/origin.h"
 #include "problem/bound.h"
 #include "swarm/description.h"
 
 #include <math.h>
 #include <p2popt/compressor.h>
+#include <p2popt/statistics.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -96,7 +98,7 @@ add_condition(p2pi_situation *self, p2p_problem *problem)
 static void
 add_problem(p2pi_situation *self, p2p_problem *problem, size_t nodes)
 {
-    self->flags |= flags_of_problem(problem);
+    self->flags |= flags_of_problem(problem) | (p2p_problem_is_plain_fit(problem) ? P2PI_IF_PLAIN : 0);
     self->dim = (double)p2p_problem_dim(problem);
     self->samples = fmax(1, (double)p2p_problem_samples(problem) / (double)nodes);
     self->assumed.dim = 0;
@@ -108,20 +110,24 @@ add_problem(p2pi_situation *self, p2p_problem *problem, size_t nodes)
  * name alone counts. No Hessians are sent, because their size is unknown.
  */
 static p2p_status
-assume_problem(p2pi_situation *self, const char *spec)
+assume_problem(p2pi_situation *self, const char *spec, const char *path)
 {
     static const double zero_one[] = { 0, 1 };
     char name[64];
     p2p_problem *problem = NULL;
+    p2pi_origin origin;
     p2p_data *data;
     const p2p_status st = p2p_data_from_dense(&data, 2, 1, zero_one, zero_one);
 
     if (st != P2P_OK)
         return st;
+    data->whole->is_user_table = p2pi_origin_find(&origin, path) == P2P_OK && p2pi_origin_is_user_table(&origin);
     snprintf(name, sizeof name, "%.*s", (int)strcspn(spec, ":"), spec);
     if (p2p_problem_new(&problem, spec, data, P2P_F64, 0, 1, 0) == P2P_OK ||
         p2p_problem_new(&problem, name, data, P2P_F64, 0, 1, 0) == P2P_OK)
         self->flags |= flags_of_problem(problem) & ~(unsigned)P2PI_IF_HESSIAN;
+    if (data->whole->is_user_table && p2p_problem_is_plain_fit(problem))
+        self->flags |= P2PI_IF_PLAIN;
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
     return P2P_OK;
@@ -143,7 +149,7 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
         add_problem(self, problem, is_one_of(p2p_swarm_get(swarm, "shard"), NAMES("own")) ? 1 : nodes);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
-    return self->assumed.dim && *path != '\0' ? assume_problem(self, spec) : P2P_OK;
+    return self->assumed.dim && *path != '\0' ? assume_problem(self, spec, path) : P2P_OK;
 }
 
 /* ---- the other keys */

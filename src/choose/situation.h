@@ -36,9 +36,11 @@ enum {
     P2PI_IF_BOUND = 1 << 23,    /* optimality checks can give a bound */
     P2PI_IF_FLAT = 1 << 24,     /* f may have flat directions, along which they give none */
     P2PI_IF_PROGRAM = 1 << 25,  /* the description has no data */
-    P2PI_IF_TOLERATE = 1 << 26  /* the key tolerate is not 0 */
+    P2PI_IF_TOLERATE = 1 << 26, /* the key tolerate is not 0 */
+    P2PI_IF_PLAIN = 1 << 27     /* a regression on a table, without a penalty */
 };
 
+enum { P2PI_COMPLETE_NODES_MAX = 64 };
 enum { P2PI_NETWORK_BATCH = 16 /* rows, unless the batch is given */ };
 
 typedef struct {

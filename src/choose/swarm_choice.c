@@ -219,6 +219,45 @@ choose_tolerant(decision *self)
     return self->status;
 }
 
+/* Only the summed Hessian gives standard errors, and shows that a fit does not exist. */
+static int
+suits_newton(const decision *self)
+{
+    const unsigned needs = P2PI_IF_PLAIN | P2PI_IF_ROOT | P2PI_IF_WHOLE;
+
+    return (self->situation.flags & needs) == needs && !has(self, P2PI_DEMANDS) &&
+           self->situation.entry == sizeof(double);
+}
+
+/* A node receives a packed Hessian from each other node. */
+static p2p_status
+choose_newton(decision *self)
+{
+    const p2pi_situation *is = &self->situation;
+    const double nodes = (double)is->choice.nodes, bytes = is->entry * is->dim * (is->dim + 5) / 2;
+
+    self->situation.choice.reason[0] = '\0';
+    set(self, "method", "newton");
+    if (p2pi_situation_topology_is_free(is))
+        set(self, "topology", nodes <= P2PI_COMPLETE_NODES_MAX ? "complete" : "star");
+    self->best->cost.dense_hop = is->links.latency + bytes * fmax(nodes / is->links.line, 1 / is->links.bandwidth);
+    set_timeouts(self);
+    if (!is_given(self, "rounds")) {
+        set(self, "tolerance", "auto");
+        set(self, "report-every", "1");
+    }
+    EXPLAIN(self, ", because a fit without a penalty gets standard errors from the summed Hessian");
+    return self->status;
+}
+
+static p2p_status
+choose(decision *self)
+{
+    if (has(self, P2PI_IF_TOLERATE))
+        return choose_tolerant(self);
+    return suits_newton(self) ? choose_newton(self) : choose_fastest(self);
+}
+
 p2p_status
 p2p_swarm_choose(p2p_swarm *swarm, p2p_choice *choice)
 {
@@ -227,8 +266,7 @@ p2p_swarm_choose(p2p_swarm *swarm, p2p_choice *choice)
 
     if (swarm == NULL || choice == NULL)
         return p2pi_fail_null(__func__);
-    if ((st = p2pi_situation_find(&self.situation, swarm, choice)) != P2P_OK ||
-        (st = has(&self, P2PI_IF_TOLERATE) ? choose_tolerant(&self) : choose_fastest(&self)) != P2P_OK)
+    if ((st = p2pi_situation_find(&self.situation, swarm, choice)) != P2P_OK || (st = choose(&self)) != P2P_OK)
         return st;
     return p2pi_sized_write("p2p_choice", choice, &self.situation.choice, sizeof self.situation.choice);
 }

@@ -18,9 +18,6 @@ enum { CLASSES_MAX = 10 }; /* More distinct integers are quantities. */
 enum { LISTED = 6 };       /* columns in one reason */
 enum { LIST_BYTES = 2 * P2P_TEXT_MAX };
 
-/* With a penalty, the optimum exists and is unique, also for separable classes and dependent columns. */
-#define PENALTY "lambda=0.001"
-
 typedef struct {
     p2p_table_choice choice;
     p2pi_shard_rule rule;
@@ -203,17 +200,19 @@ check_label(const chooser *self)
     }
 }
 
+/* Softmax regression has no table of coefficients. Its penalty makes the optimum unique, also for separable classes. */
 static void
 choose_problem(chooser *self)
 {
     const p2pi_column_facts *c = &self->survey.columns[0];
     const size_t distinct = p2pi_facts_distinct(c);
     const int is_code = !c->has_fraction && distinct <= CLASSES_MAX && 2 * distinct < self->survey.rows;
-    const char *name = distinct == 2 ? "logistic" : is_text(self, 0) || is_code ? "softmax" : "ridge";
+    const char *name = distinct == 2 ? "logistic" : is_text(self, 0) || is_code ? "softmax" : "least-squares";
 
-    snprintf(self->choice.problem_spec.s, P2P_TEXT_MAX, "%s:" PENALTY, name);
+    snprintf(self->choice.problem_spec.s, P2P_TEXT_MAX, "%s%s", name,
+             strcmp(name, "softmax") == 0 ? ":lambda=0.001" : "");
     EXPLAIN(self, "label %s has ", p2pi_survey_title(&self->survey, 0).s);
-    if (strcmp(name, "ridge") == 0)
+    if (strcmp(name, "least-squares") == 0)
         EXPLAIN(self, "numbers, so the model is linear regression");
     else if (distinct > P2PI_SURVEY_DISTINCT)
         EXPLAIN(self, "many classes, so the model is softmax regression");
@@ -221,7 +220,8 @@ choose_problem(chooser *self)
         EXPLAIN(self, "%zu classes, so the model is %s regression", distinct, name);
     EXPLAIN(self, "\n");
     if (strcmp(name, "softmax") == 0 && !is_text(self, 0))
-        EXPLAIN(self, "if these integers are quantities, the problem ridge fits a linear regression instead\n");
+        EXPLAIN(self,
+                "if these integers are quantities, the problem least-squares fits a linear regression instead\n");
 }
 
 /* Classifiers take the numbers 0 to K-1, 1 to K, and -1 and +1 as they are. */
@@ -334,7 +334,7 @@ choose_without_rows(chooser *self)
     if (self->choice.problem == NULL)
         return p2p_fail(P2P_EINVAL,
                         "%s is not on this machine, so its label cannot choose the model: name the problem, such as "
-                        "logistic, softmax or ridge",
+                        "logistic, softmax or least-squares",
                         self->origin.input.path);
     strcpy(self->skip, self->origin.input.param.skip.s);
     strcpy(self->text, self->origin.input.param.text.s);

@@ -392,7 +392,12 @@ static const p2p_option plain_options[] = { INTERCEPT, P2PI_WEIGHTS_OPTION(linea
 static const p2p_option lambda_options[] = {
     LAMBDA, INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL }
 };
-static const p2p_option logistic_options[] = {
+static const p2p_option logistic_options[] = { P2PI_PENALTY_OPTION(linear_param, lambda),
+                                               POSITIVE,
+                                               INTERCEPT,
+                                               P2PI_WEIGHTS_OPTION(linear_param, weights),
+                                               { .key = NULL } };
+static const p2p_option nonconvex_options[] = {
     LAMBDA, POSITIVE, INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL }
 };
 static const p2p_option lasso_options[] = { { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the 1-norm",
@@ -456,7 +461,7 @@ MEMBER(huber, "huber", "Huber's robust regression + lambda/2 |x|^2", "Huber, Ann
 MEMBER(logistic, "logistic", "logistic regression of two classes + lambda/2 |x|^2", "Cox, JRSS B 1958",
        logistic_options, linear_accuracy, &p2pi_loss_logistic, REGULAR_L2);
 MEMBER(logistic_nc, "logistic-nc", "logistic regression + nonconvex lambda sum x^2/(1+x^2)",
-       "Antoniadis, Gijbels, Nikolova, AISM 2011", logistic_options, linear_accuracy, &p2pi_loss_logistic,
+       "Antoniadis, Gijbels, Nikolova, AISM 2011", nonconvex_options, linear_accuracy, &p2pi_loss_logistic,
        REGULAR_NONCONVEX);
 MEMBER(svm, "svm", "support vector machine with a smoothed hinge + lambda/2 |x|^2",
        "Shalev-Shwartz, Zhang, JMLR 2013", svm_options, linear_accuracy, &p2pi_loss_hinge, REGULAR_L2);
