@@ -26,6 +26,7 @@ p2popt_SOURCES = \
 	%D%/operate/metrics_server.c %D%/operate/metrics_server.h \
 	%D%/operate/node_command.c \
 	%D%/operate/node_health.c %D%/operate/node_health.h \
+	%D%/operate/node_launch.c %D%/operate/node_launch.h \
 	%D%/operate/node_model.c %D%/operate/node_model.h \
 	%D%/operate/node_request.c %D%/operate/node_request.h \
 	%D%/operate/node_results.c %D%/operate/node_results.h \

@@ -109,6 +109,7 @@ p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
         .helpers = count_helpers(self, config, near.degree),
         .linger = fmin(v->round_timeout, 5),
         .timeout = v->round_timeout,
+        .direct = config->swarm->is_launched,
         .client = p2pi_machine_client(self->machine),
     };
     p2p_status st = peers != NULL && members != NULL ? P2P_OK : p2pi_fail_memory("node", near.degree * sizeof *peers);

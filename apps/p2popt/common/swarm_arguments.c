@@ -152,6 +152,12 @@ swarm_arguments_join(const command *own, const p2p_swarm *defaults)
     return self;
 }
 
+int
+swarm_arguments_is_key(int opt)
+{
+    return opt >= FIRST_KEY && opt < FIRST_KEY + MAX_KEYS;
+}
+
 const char *
 swarm_arguments_key(int opt)
 {

@@ -21,6 +21,8 @@ enum { OPTION_CHOSEN_KEY = 1998, OPTION_SWARM_KEY };
  */
 command swarm_arguments_join(const command *own, const p2p_swarm *defaults);
 
+/** Returns 1 if a swarm key has this option code. */
+int swarm_arguments_is_key(int opt);
 /** Returns the swarm key that has this option code. */
 const char *swarm_arguments_key(int opt);
 

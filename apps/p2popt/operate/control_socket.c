@@ -58,8 +58,10 @@ is_owner(int fd)
 static json_t *
 admit(const control_socket *self)
 {
-    p2p_swarm *swarm;
-    p2p_status st = p2p_swarm_read(&swarm, self->subject.description);
+    const char *description = self->subject.description;
+    p2p_swarm *swarm = NULL;
+    p2p_status st = description != NULL ? p2p_swarm_read(&swarm, description)
+                                        : p2p_fail(P2P_ENOTSUP, "the keys of a launched swarm cannot change");
     json_int_t keys = 0, nodes;
 
     if (st == P2P_OK)

@@ -47,8 +47,8 @@ typedef struct {
     p2p_site_share *shares; /* those of `last`, with space for all nodes */
     last_model model;
     node_estimate estimate; /* for the model file */
-    int advised;
-    int missed; /* a tolerance was set and not met */
+    int advised, gives_up;
+    int missed; /* a tolerance was set and not met, or a launched run is incomplete */
 } node_run;
 
 static p2p_node *volatile running;
@@ -68,7 +68,7 @@ end_while_reading(const node_run *run)
     _exit(json_print_stopped() && told && !run->missed ? EXIT_OK : EXIT_RUN);
 }
 
-/* p2popt run owns all its nodes, and sends the signal to each of them. */
+/* p2popt run or a launcher sends the signal to each node. Their checkpoints must have the same round. */
 static void
 on_signal_of_run(int number)
 {
@@ -99,7 +99,7 @@ static void
 catch_signals(const node_run *run)
 {
     const int under_run = run->request.report_fd >= 0;
-    struct sigaction action = { .sa_handler = under_run ? on_signal_of_run : on_signal };
+    struct sigaction action = { .sa_handler = under_run || run->request.is_launched ? on_signal_of_run : on_signal };
     sigset_t mask;
 
     sigaction(SIGTERM, &action, NULL);
@@ -150,6 +150,20 @@ notify_manager(const p2p_report *r)
     service_notify(text);
 }
 
+/* A launched rank cannot return, because its key has ended with it. The launcher must restart all ranks. */
+static void
+stop_if_incomplete(node_run *run, const p2p_report *r)
+{
+    if (!run->request.is_launched || run->request.allow_missing || run->gives_up || r->end != P2P_END_NONE ||
+        failed_sites_missing(&run->failed, r->round) <= p2p_swarm_tolerated(run->swarm) ||
+        strtod(p2p_swarm_get(run->swarm, "return-timeout"), NULL) > 0)
+        return;
+    if (!run->request.is_quiet)
+        fputs("p2popt node: a rank has failed, so all ranks stop; --allow-missing continues without it\n", stderr);
+    run->gives_up = 1;
+    p2p_node_stop(running);
+}
+
 static void
 on_report(void *user, const p2p_report *r)
 {
@@ -168,6 +182,9 @@ on_report(void *user, const p2p_report *r)
         return;
     }
     notify_manager(r);
+    stop_if_incomplete(run, r);
+    if (run->request.is_quiet)
+        return;
     fprintf(stderr, "%sround %u", log_file_time(time), (unsigned)r->round);
     if (!isnan(r->value))
         fprintf(stderr, "  local value %.3g", r->value);
@@ -194,7 +211,7 @@ on_round(void *user, uint32_t round)
     }
     if (run->request.report_fd >= 0 || p2p_node_data(running) == NULL)
         return;
-    if (!run->advised)
+    if (!run->advised && !run->request.is_quiet)
         data_file_advise(p2p_node_data(running), p2p_swarm_get(run->swarm, "data"),
                          p2p_swarm_get(run->swarm, "problem"));
     run->advised = 1;
@@ -312,7 +329,9 @@ open_page(node_run *run, p2p_node *node, const p2p_identity *identity)
 static p2p_status
 open_swarm(node_run *run)
 {
-    const p2p_status st = p2p_swarm_read(&run->swarm, run->request.description);
+    node_request *request = &run->request;
+    const p2p_status st = request->is_launched ? node_launch_start(&request->launch, &run->swarm, &request->output)
+                                               : p2p_swarm_read(&run->swarm, request->description);
 
     if (st != P2P_OK)
         return st;
@@ -330,6 +349,8 @@ find_place(node_run *run, p2p_node_config *config, p2p_identity *identity)
 
     if (st == P2P_OK && request->certificate != NULL)
         config->identity = identity;
+    if (request->is_launched)
+        node_launch_place(&request->launch, config);
     if (st == P2P_OK && request->rank == NO_RANK &&
         p2p_swarm_rank_of(run->swarm, identity->public_key, &request->rank) != P2P_OK)
         st = p2p_fail(P2P_EREFUSED, "%s: no node of %s has its key %s", request->certificate, request->description,
@@ -361,7 +382,7 @@ run_node(node_run *run)
     if ((st = open_swarm(run)) != P2P_OK)
         return st;
     config.swarm = run->swarm;
-    run->missed = node_has_tolerance(run->swarm);
+    run->missed = node_has_tolerance(run->swarm) || run->request.is_launched;
     if ((st = find_place(run, &config, &identity)) == P2P_OK)
         st = saving_prepare(&run->request.saving, &config);
     site_prepare(&run->request.site, run->request.output, &config);
@@ -379,6 +400,7 @@ run_node(node_run *run)
     if (st == P2P_OK && run->page.wanted)
         st = open_page(run, node, config.identity);
     p2p_identity_clear(&identity);
+    p2p_identity_clear(&run->request.launch.place.identity);
     if (st == P2P_OK)
         st = p2p_node_run(node);
     return st;
@@ -417,6 +439,25 @@ write_results(node_run *run, const node_outcome *outcome)
     return status;
 }
 
+static void
+print_results(const node_run *run, const node_outcome *outcome, p2p_status st, int has_files)
+{
+    const unsigned rank = (unsigned)run->request.rank;
+
+    node_model_explain(outcome, run->request.json ? stderr : stdout);
+    if (run->request.json)
+        node_print_json(outcome, rank);
+    else if (st == P2P_OK)
+        node_print_summary(outcome);
+    if (!run->request.json && has_files)
+        terminal_line(stdout, "results in %s: model.json, node-%u.jsonl, node-%u.npy", run->request.output, rank,
+                      rank);
+    if (!run->request.json && st == P2P_OK)
+        node_model_print(outcome, stdout);
+    site_shares_warn(&outcome->shares, node_command.name);
+    failed_sites_print(&run->failed, run->swarm, run->request.json ? stderr : stdout);
+}
+
 /* Write and print the results, and return the exit status. */
 static int
 conclude(node_run *run, p2p_status st)
@@ -443,19 +484,10 @@ conclude(node_run *run, p2p_status st)
         report_early_end(run);
     if (run->request.report_fd >= 0)
         return failure;
-    run->missed = outcome.reached == 0;
-    node_model_explain(&outcome, run->request.json ? stderr : stdout);
-    if (run->request.json)
-        node_print_json(&outcome, rank);
-    else if (st == P2P_OK)
-        node_print_summary(&outcome);
-    if (!run->request.json && run->request.output != NULL && outcome.x.data != NULL && written == EXIT_OK)
-        terminal_line(stdout, "results in %s: model.json, node-%u.jsonl, node-%u.npy", run->request.output,
-                      (unsigned)rank, (unsigned)rank);
-    if (!run->request.json && st == P2P_OK)
-        node_model_print(&outcome, stdout);
-    site_shares_warn(&outcome.shares, node_command.name);
-    failed_sites_print(&run->failed, run->swarm, run->request.json ? stderr : stdout);
+    /* A launcher takes status 0 for a complete job, and would not restart it. */
+    run->missed = outcome.reached == 0 || (run->request.is_launched && p2p_node_end(running) == P2P_END_STOPPED);
+    if (!run->request.is_quiet || run->request.json)
+        print_results(run, &outcome, st, run->request.output != NULL && outcome.x.data != NULL && written == EXIT_OK);
     if (command_flush(&node_command) != EXIT_OK)
         return EXIT_RUN;
     return failure != EXIT_OK
@@ -478,6 +510,7 @@ close_node(node_run *run)
     saving_clear(&run->request.saving);
     node_validation_clear(&run->validation);
     p2p_swarm_destroy(&run->swarm);
+    node_launch_close(&run->request.launch);
     failed_sites_clear(&run->failed);
     free(run->shares);
     last_model_clear(&run->model);
@@ -502,10 +535,10 @@ run(int argc, char **argv)
     int status;
 
     node_request_read(&run.request, &node_command, &run.page, argc, argv);
-    if (run.request.report_fd >= 0) {
+    if (run.request.report_fd >= 0)
         end_with_run(run.request.report_fd);
+    if (run.request.report_fd >= 0 || run.request.is_quiet)
         progress_quiet();
-    }
     st = run.request.log != NULL ? log_file_open(run.request.log) : P2P_OK;
     if (st == P2P_OK)
         st = run_node(&run);
@@ -517,7 +550,7 @@ run(int argc, char **argv)
 const command node_command = {
     .name = "node",
     .summary = "Run one node of a swarm",
-    .usage = "--swarm FILE --certificate FILE [OPTION]...",
+    .usage = "{--swarm FILE --certificate FILE | FILE --label COLUMN} [OPTION]...",
     .options = node_options,
     .run = run,
     .examples = { { "Run node 0 of a swarm that p2popt init has prepared",
@@ -525,4 +558,5 @@ const command node_command = {
                   { "Also keep the model, and continue after a restart",
                     "p2popt node --swarm swarm.yaml --certificate node-0.cert_secret --output result "
                     "--checkpoint saved --resume-if-any" } },
+    .operands = "FILE",
 };

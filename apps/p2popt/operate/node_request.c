@@ -31,7 +31,7 @@ enum {
 
 const command_option node_options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "swarm", OPTION_SWARM, "FILE", "the swarm description (required)" },
+    { "swarm", OPTION_SWARM, "FILE", "the swarm description (required without a launcher)" },
     { "rank", OPTION_RANK, "I", "rank of this node, from 0 [the node that has the key of --certificate]" },
     { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
     { "output", OPTION_OUTPUT, "DIR", "folder for model.json, node-I.npy and node-I.jsonl" },
@@ -133,26 +133,65 @@ take_option(node_request *self, const command *cmd, int opt)
     }
 }
 
-void
-node_request_read(node_request *self, const command *cmd, web_page *page, int argc, char **argv)
+/* All ranks have the same command line, and their output often goes to one terminal or file. */
+static void
+take_launcher(node_request *self, web_page *page, int argc, char **argv)
 {
+    node_launch *launch = &self->launch;
+
+    if (self->listen != NULL || self->listen_fd > 0)
+        exit(
+            command_usage_error(&launch->command, "--listen needs --certificate; under a launcher, use --interface"));
+    node_launch_find(launch, self->description, argc, argv);
+    self->is_launched = 1;
+    self->rank = launch->launcher.rank;
+    self->output = node_launch_path(launch, self->output);
+    self->log = node_launch_path(launch, self->log);
+    self->control = node_launch_path(launch, self->control);
+    self->saving.folder = node_launch_path(launch, self->saving.folder);
+    self->site.record = node_launch_path(launch, self->site.record);
+    self->is_quiet = self->rank != 0 && self->log == NULL && self->log_level < 0;
+    page->wanted &= self->rank == 0;
+}
+
+static void
+check_files(const node_request *self, int argc, char **argv)
+{
+    const command *cmd = &self->launch.command;
+    const char *option = self->launch.place.interface != NULL ? "interface" : self->launch.option;
+
+    if (option != NULL)
+        exit(command_usage_error(cmd,
+                                 "--%s is for a start by a launcher: expected no --%s, or the settings in --swarm",
+                                 option, self->certificate != NULL ? "certificate" : "rank"));
+    command_no_operands(cmd, argc, argv);
+    if (self->description == NULL)
+        exit(command_usage_error(cmd, "--swarm is missing"));
+}
+
+void
+node_request_read(node_request *self, const command *node, web_page *page, int argc, char **argv)
+{
+    const command *cmd = &self->launch.command;
     int opt;
 
-    *self = (node_request){ .rank = NO_RANK, .saving = SAVING_DEFAULT, .log_level = 2, .report_fd = -1 };
+    *self = (node_request){ .rank = NO_RANK, .saving = SAVING_DEFAULT, .log_level = -1, .report_fd = -1 };
+    node_launch_open(&self->launch, node);
     while ((opt = command_next_option(cmd, argc, argv)) != -1)
         if (opt == OPTION_WEB)
             web_page_take(page, cmd, argc, argv);
-        else if (!site_take(&self->site, opt, optarg))
+        else if (!site_take(&self->site, opt, optarg) && !node_launch_take(&self->launch, opt, optarg))
             take_option(self, cmd, opt);
-    command_no_operands(cmd, argc, argv);
+    if (self->rank == NO_RANK && self->certificate == NULL)
+        take_launcher(self, page, argc, argv);
+    else
+        check_files(self, argc, argv);
+    if (self->log_level < 0)
+        self->log_level = self->is_quiet ? 1 : 2;
     saving_check(cmd, &self->saving);
     self->replaces = command_is_forced() || saving_resumes(&self->saving);
-    if (self->description == NULL)
-        exit(command_usage_error(cmd, "--swarm is missing"));
     if (self->report_health && self->report_fd < 0)
         exit(command_usage_error(cmd, "--report-health: needs --report-fd"));
-    if (self->rank == NO_RANK && self->certificate == NULL)
-        exit(command_usage_error(cmd, "--certificate is missing; a swarm without keys needs --rank instead"));
 }
 
 void

@@ -3,6 +3,7 @@
 #define NODE_REQUEST_H
 
 #include "common/saving_arguments.h"
+#include "operate/node_launch.h"
 #include "operate/site_arguments.h"
 #include "web/web_page.h"
 
@@ -15,7 +16,10 @@ typedef struct {
     saving_arguments saving;
     site_arguments site;
     int log_level, json, allow_missing;
-    int replaces; /* an earlier result need not be kept */
+    int replaces;    /* an earlier result need not be kept */
+    int is_launched; /* a launcher gives the rank, and the node makes its key */
+    int is_quiet;    /* only warnings and errors are printed, because rank 0 reports the run */
+    node_launch launch;
 
     /* p2popt run sets these. */
     int report_fd; /* -1: the node runs alone */
@@ -25,7 +29,7 @@ typedef struct {
 
 extern const command_option node_options[];
 
-/** The page gets --web. A usage error ends the process. */
+/** The page gets --web. A usage error ends the process. Call node_launch_close afterwards. */
 void node_request_read(node_request *self, const command *cmd, web_page *page, int argc, char **argv);
 /** Let an attack without nodes name this node. The rank must be known. */
 void node_request_place_attack(node_request *self);

@@ -189,6 +189,15 @@ advise(const p2pi_checkpoints *self)
                   self->last, with_all);
 }
 
+/* Launched nodes restart together. If one fails early, it must have a checkpoint too, or no node could resume. */
+static int
+is_periodic(const p2pi_checkpoints *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    return self->every > 0 && (node->round % self->every == 0 || (node->round == 1 && node->swarm->is_launched));
+}
+
 int
 p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end)
 {
@@ -196,7 +205,7 @@ p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end)
         advise(self);
     if (self == NULL || end == P2P_END_FAILED || self->node->round == self->last)
         return 0;
-    return end != P2P_END_NONE || (self->every > 0 && self->node->round % self->every == 0);
+    return end != P2P_END_NONE || is_periodic(self);
 }
 
 static void

@@ -1,0 +1,303 @@
+#include "operate/node_launch.h"
+
+#include "common/terminal.h"
+#include "os_process.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define CLUSTER_LINKS "1gbit,200us"
+
+enum { OPTION_INTERFACE = 1800, MAX_ROWS = 96 };
+
+static const char placeholder[] = "{rank}";
+
+static const command_option options[] = {
+    OPTION_GROUP("Under a launcher"),
+    LABEL_OPTION,
+    PROBLEM_KEYS,
+    { "interface", OPTION_INTERFACE, "NAME", "network interface to listen on [that of the host name]" },
+    METHOD_CHOICE_OPTIONS(CLUSTER_LINKS),
+    { NULL, 0, NULL, NULL },
+};
+
+/* ---- options */
+
+void
+node_launch_open(node_launch *self, const command *node)
+{
+    static command_option rows[MAX_ROWS];
+    const p2p_status st = p2p_swarm_new(&self->swarm);
+    size_t n = 0;
+
+    if (st != P2P_OK)
+        exit(command_failure(node, st));
+    for (; node->options[n].name != NULL; n++)
+        rows[n] = node->options[n];
+    assert(n + sizeof options / sizeof *options <= MAX_ROWS);
+    memcpy(rows + n, options, sizeof options);
+    self->command = *node;
+    self->command.options = rows;
+    self->command = swarm_arguments_join(&self->command, self->swarm);
+}
+
+void
+node_launch_close(node_launch *self)
+{
+    p2p_identity_clear(&self->place.identity);
+    p2p_swarm_destroy(&self->swarm);
+}
+
+static const char *
+name_of(const command *cmd, int opt)
+{
+    const command_option *row = cmd->options;
+
+    while (row->code != opt)
+        row++;
+    return row->name;
+}
+
+int
+node_launch_take(node_launch *self, int opt, const char *argument)
+{
+    if (opt == OPTION_INTERFACE) {
+        self->place.interface = argument;
+        return 1;
+    }
+    if (opt == OPTION_LABEL)
+        self->table.label = argument;
+    else if (swarm_arguments_is_key(opt))
+        swarm_arguments_take(&self->command, self->swarm, opt, argument);
+    else if (!method_choice_take(&self->command, &self->choice, self->swarm, opt, argument))
+        return 0;
+    if (self->option == NULL)
+        self->option = name_of(&self->command, opt);
+    return 1;
+}
+
+/* ---- paths */
+
+static void
+expand(const node_launch *self, const char *pattern, char *out, size_t cap)
+{
+    const char *rest = pattern;
+    size_t used = 0;
+
+    for (const char *at; (at = strstr(rest, placeholder)) != NULL && used < cap; rest = at + strlen(placeholder))
+        used += (size_t)snprintf(out + used, cap - used, "%.*s%zu", (int)(at - rest), rest, self->launcher.rank);
+    if (used >= cap || (size_t)snprintf(out + used, cap - used, "%s", rest) >= cap - used)
+        exit(command_usage_error(&self->command, "%.60s...: expected fewer than %zu bytes", pattern, cap));
+}
+
+const char *
+node_launch_path(node_launch *self, const char *path)
+{
+    if (path == NULL)
+        return NULL;
+    assert(self->path_count < sizeof self->paths / sizeof *self->paths);
+    expand(self, path, self->paths[self->path_count], sizeof *self->paths);
+    return self->paths[self->path_count++];
+}
+
+/* Returns the path of "FORMAT:OPTIONS:PATH". `spec` names the format. The text may lack the first two parts. */
+static const char *
+path_of(const char *text, const char *spec)
+{
+    const size_t format = strcspn(spec, ":") + 1;
+
+    if (strncmp(text, spec, format) != 0)
+        return text;
+    text += format;
+    return text[strcspn(text, ":/=")] == '=' && strchr(text, ':') != NULL ? strchr(text, ':') + 1 : text;
+}
+
+/* Keep the format and the options that the short form has chosen, and replace the path by that of a file. */
+static p2p_status
+replace_path(p2p_text *spec, const char *file)
+{
+    const p2p_text old = *spec;
+    const int kept = (int)(path_of(old.s, old.s) - old.s);
+
+    if (strncmp(file, "sample:", 7) == 0 ||
+        snprintf(spec->s, sizeof spec->s, "%.*s%s", kept, old.s, path_of(file, old.s)) < (int)sizeof spec->s)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "%.60s...: the path and its options need more than %d bytes: shorten the path", file,
+                    P2P_TEXT_MAX - 1);
+}
+
+/* ---- before the start */
+
+static int
+has_operand(const node_launch *self)
+{
+    return optind < self->argc;
+}
+
+static int
+has_own_tables(const node_launch *self)
+{
+    return strstr(self->data.s, placeholder) != NULL;
+}
+
+static void
+read_description(node_launch *self, const char *path)
+{
+    p2p_status st;
+
+    if (self->option != NULL)
+        exit(command_usage_error(&self->command, "--swarm and --%s: expected the settings in the file or as options",
+                                 self->option));
+    command_no_operands(&self->command, self->argc, self->argv);
+    p2p_swarm_destroy(&self->swarm);
+    if ((st = p2p_swarm_read(&self->swarm, path)) != P2P_OK)
+        exit(command_failure(&self->command, st));
+    if (p2p_swarm_size(self->swarm) > 0)
+        exit(command_usage_error(&self->command,
+                                 "--certificate is missing; a swarm without keys needs --rank instead"));
+    self->choice.method = "described";
+}
+
+/* A path with {rank} implies that each rank has its own table. */
+static void
+take_data(node_launch *self)
+{
+    const char *data = has_operand(self) ? self->argv[optind] : p2p_swarm_get(self->swarm, "data");
+    p2p_status st = P2P_OK;
+
+    snprintf(self->data.s, sizeof self->data.s, "%s", data);
+    expand(self, data, self->own_data.s, sizeof self->own_data.s);
+    if (has_operand(self))
+        self->argv[optind] = self->own_data.s;
+    else if (has_own_tables(self))
+        st = p2p_swarm_set(self->swarm, "data", self->own_data.s);
+    if (st == P2P_OK && has_own_tables(self) && !swarm_arguments_given("shard") &&
+        strcmp(p2p_swarm_get(self->swarm, "shard"), "contiguous") == 0)
+        st = p2p_swarm_set(self->swarm, "shard", "own");
+    if (st != P2P_OK)
+        exit(command_failure(&self->command, st));
+}
+
+void
+node_launch_find(node_launch *self, const char *description, int argc, char **argv)
+{
+    const command *cmd = &self->command;
+    p2p_status st;
+
+    self->argc = argc;
+    self->argv = argv;
+    if (description != NULL)
+        read_description(self, description);
+    self->launcher.size = sizeof self->launcher;
+    if ((st = p2p_launcher_find(&self->launcher)) != P2P_OK)
+        exit(command_failure(cmd, st));
+    if (description == NULL && self->option == NULL && !has_operand(self))
+        exit(command_usage_error(cmd, "--swarm is missing%s",
+                                 self->launcher.name != NULL ? ": expected it, or FILE --label COLUMN" : ""));
+    swarm_arguments_check(cmd, self->swarm);
+    take_data(self);
+}
+
+/* ---- the start */
+
+static void
+print_choices(node_launch *self, const p2p_swarm *swarm, size_t nodes)
+{
+    if (self->table.choice.path != NULL && has_own_tables(self) &&
+        replace_path(&self->table.choice.data_spec, self->data.s) == P2P_OK)
+        strcpy(self->table.output, "model");
+    short_form_print(&self->command, &self->table);
+    if (self->table.choice.path != NULL && strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) != 0)
+        terminal_line(stderr,
+                      "p2popt node: the %zu ranks share the rows of %s; with --shard own, each has its own table",
+                      nodes, self->data.s);
+    method_choice_print(&self->command, &self->choice);
+}
+
+/* The choices depend on the table, so only rank 0 makes them. */
+static p2p_status
+choose(void *user, p2p_swarm *swarm, size_t nodes)
+{
+    node_launch *self = user;
+    p2p_status st;
+
+    short_form_take(&self->command, &self->table, self->argc, self->argv, swarm, &nodes);
+    if (self->choice.method == NULL && !self->choice.links_given)
+        method_choice_take(&self->command, &self->choice, swarm, OPTION_LINKS, CLUSTER_LINKS);
+    if ((st = method_choice_apply(&self->choice, swarm, nodes, NULL)) == P2P_OK)
+        print_choices(self, swarm, nodes);
+    return st;
+}
+
+static void
+print_notice(void *user, int level, size_t rank, const char *line)
+{
+    const node_launch *self = user;
+
+    (void)rank;
+    if (level <= 1 || (level == 2 && self->launcher.rank == 0))
+        fprintf(stderr, "p2popt node: rank %zu: %s\n", self->launcher.rank, line);
+}
+
+/* The choices of rank 0 may add options to a spec, and replace auto. */
+static void
+warn_of_replaced(const node_launch *self, const p2p_swarm *given)
+{
+    for (const char *const *key = swarm_arguments_all_given(NULL); *key != NULL; key++) {
+        const char *own = p2p_swarm_get(given, *key), *taken = p2p_swarm_get(self->swarm, *key);
+
+        if (strcmp(*key, "data") != 0 &&
+            (strncmp(own, taken, strlen(own)) != 0 || strchr(":,", taken[strlen(own)]) == NULL))
+            fprintf(stderr, "p2popt node: warning: rank %zu has --%s %s, but takes %s from rank 0\n",
+                    self->launcher.rank, *key, own, taken);
+    }
+}
+
+static p2p_status
+keep_own_data(node_launch *self, int is_short_form)
+{
+    p2p_text spec = self->own_data;
+    p2p_status st = P2P_OK;
+
+    if (is_short_form) {
+        snprintf(spec.s, sizeof spec.s, "%s", p2p_swarm_get(self->swarm, "data"));
+        st = replace_path(&spec, self->own_data.s);
+    }
+    return st == P2P_OK && spec.s[0] != '\0' ? p2p_swarm_set(self->swarm, "data", spec.s) : st;
+}
+
+p2p_status
+node_launch_start(node_launch *self, p2p_swarm **swarm, const char **output)
+{
+    const int is_short_form = has_operand(self) || self->table.label != NULL;
+    p2p_swarm *given;
+    p2p_status st = p2p_swarm_copy_settings(&given, self->swarm);
+
+    self->place.size = sizeof self->place;
+    self->place.prepare = choose;
+    self->place.on_log = print_notice;
+    self->place.user = self;
+    p2pi_os_forbid_core_dumps();
+    if (st == P2P_OK && (st = p2p_swarm_launched(self->swarm, &self->place)) == P2P_OK && self->place.rank != 0) {
+        warn_of_replaced(self, given);
+        st = keep_own_data(self, is_short_form);
+    }
+    if (st == P2P_OK && self->place.rank == 0)
+        terminal_line(stderr, "p2popt node: %zu ranks have met through %s; rank 0 listens at %s",
+                      p2p_swarm_size(self->swarm), self->launcher.name, p2p_swarm_endpoint(self->swarm, 0));
+    *output = short_form_output(&self->table, *output);
+    *swarm = self->swarm;
+    self->swarm = NULL;
+    p2p_swarm_destroy(&given);
+    return st;
+}
+
+void
+node_launch_place(const node_launch *self, p2p_node_config *config)
+{
+    config->listen_fd = self->place.listen_fd;
+    if (strcmp(p2p_swarm_get(config->swarm, "security"), "curve") == 0)
+        config->identity = &self->place.identity;
+}
