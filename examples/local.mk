@@ -69,6 +69,11 @@ EXTRA_DIST += %D%/hospitals/bonn/patients.csv %D%/hospitals/hof/patients.csv %D%
 
 # Starts on clusters, for p2popt-launch(7).
 EXTRA_DIST += %D%/launch/Containerfile %D%/launch/kubernetes-job.yaml %D%/launch/ray_tasks.py %D%/launch/slurm.sbatch
+check_PROGRAMS += ranks
+ranks_SOURCES = %D%/launch/ranks.c
+ranks_CPPFLAGS = $(embed_CPPFLAGS)
+ranks_CFLAGS = $(P2P_CFLAGS)
+ranks_LDADD = libp2popt.la
 
 # Solvers for public benchmarks.
 EXTRA_DIST += %D%/benchopt/p2popt_flamby.py %D%/benchopt/p2popt_logreg_l2.py

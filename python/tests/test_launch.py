@@ -9,6 +9,7 @@ import pytest
 
 import p2popt
 from p2popt._launch import StoreGather
+from p2popt._library import ffi
 from processes import PATIENCE, wait_until
 
 
@@ -61,6 +62,32 @@ def test_errors_of_the_all_gather_reach_the_caller():
         p2popt.Swarm.gathered(lambda card: [card], 0, 2)
     with pytest.raises(p2popt.ProtocolError, match="card of rank 1 of 2"):
         p2popt.Swarm.gathered(lambda card: [card, card], 0, 2)
+
+
+def test_a_card_has_no_secret_key():
+    cards = []
+    swarm = p2popt.Swarm.gathered(lambda card: cards.append(card) or cards, 0, 1)
+    with swarm.identity() as pair:
+        assert ffi.string(pair.public_key) in cards[0] and ffi.string(pair.secret_key) not in cards[0]
+
+
+def card_of_rank_1():
+    cards = []
+    with pytest.raises(p2popt.InvalidArgument):
+        p2popt.Swarm.gathered(lambda card: cards.append(card) or [], 1, 2, interface="lo")
+    return cards[0]
+
+
+def test_with_a_secret_a_stranger_cannot_replace_a_card(monkeypatch):
+    without = card_of_rank_1()
+    monkeypatch.setenv("P2POPT_SECRET", "fedcba9876543210")
+    guessed = card_of_rank_1()
+    monkeypatch.setenv("P2POPT_SECRET", "0123456789abcdef")
+    true = card_of_rank_1()
+    assert len(p2popt.Swarm.gathered(lambda card: [card, true], 0, 2)) == 2
+    for other in without, guessed, true.replace(b"127.0.0.1", b"127.0.0.2"):
+        with pytest.raises(p2popt.Refused, match="the card of rank 1 is not authentic"):
+            p2popt.Swarm.gathered(lambda card: [card, other], 0, 2)
 
 
 def test_without_a_launcher_there_is_no_swarm(monkeypatch):

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "launch/gather.h"
 #include "launch/launcher.h"
+#include "launch/meeting_address.h"
 #include "launch/pmix_client.h"
 #include "swarm/card_text.h"
 #include "transport/listener.h"
@@ -21,6 +22,7 @@ typedef struct {
     p2p_swarm *swarm;
     p2p_launch launch;
     p2pi_group group;
+    p2pi_meeting_address meeting; /* used if the group has no all-gather */
     p2p_card own;
     char note[P2PI_NOTE_SIZE]; /* a line KEY=VALUE for each key that rank 0 has set */
 } start;
@@ -97,7 +99,8 @@ exchange(start *self)
 
     if (cards == NULL)
         return p2pi_fail_memory("launch", self->group.nodes * sizeof *cards);
-    st = p2pi_gather_cards(&self->group, &self->own, self->note, cards);
+    st = self->group.gather == NULL ? p2pi_meeting_address_cards(&self->meeting, &self->own, self->note, cards)
+                                    : p2pi_gather_cards(&self->group, &self->own, self->note, cards);
     for (size_t rank = 0; st == P2P_OK && rank < self->group.nodes; rank++)
         st = p2pi_swarm_add_card(self->swarm, &cards[rank]);
     self->swarm->is_launched = 1;
@@ -154,6 +157,18 @@ run_with_pmix(start *self, p2p_launch *results)
     return st;
 }
 
+static p2p_status
+run_with_meeting(start *self, const p2p_launcher *launcher, p2p_launch *results)
+{
+    const p2p_status st =
+        p2pi_meeting_address_find(&self->meeting, launcher, &self->launch, self->swarm->values.connect_timeout);
+
+    self->group = (p2pi_group){ .rank = launcher->rank, .nodes = launcher->nodes };
+    if (self->launch.coordinator == NULL)
+        self->launch.coordinator = self->meeting.host;
+    return st == P2P_OK ? run(self, results) : st;
+}
+
 p2p_status
 p2p_swarm_launched(p2p_swarm *swarm, p2p_launch *launch)
 {
@@ -171,6 +186,8 @@ p2p_swarm_launched(p2p_swarm *swarm, p2p_launch *launch)
                                     "torchrun, or the variable P2POPT_MEET; see p2popt-launch(7)");
     if (strcmp(launcher.name, "PMIx") == 0)
         return run_with_pmix(&self, launch);
+    if (strcmp(launcher.name, "P2POPT_MEET") == 0)
+        return run_with_meeting(&self, &launcher, launch);
     return p2p_fail(P2P_ENOTSUP, "RANK is set, but only Python can use the store of torchrun: expected the variables "
                                  "P2POPT_MEET and P2POPT_SECRET");
 }

@@ -142,7 +142,10 @@ fence(const p2pi_pmix *self)
     if (is_late)
         return p2p_fail(P2P_ETIMEDOUT, "not all of the %zu ranks have started within %s: raise connect-timeout",
                         self->nodes, p2p_quantity_format(P2P_TIME, self->timeout).s);
-    return check("PMIx_Fence", status);
+    if (status != 0)
+        return p2p_fail(P2P_EIO, "another rank has ended before the start (PMIx: %s): see its error",
+                        pmix.describe(status));
+    return P2P_OK;
 }
 
 static p2p_status

@@ -26,7 +26,7 @@ typedef struct {
     p2pi_knock knock;
     double began, knocked, heard; /* heard: 0 before the first reply */
     double failing_since;         /* of the handshakes. 0: the last one has not failed */
-    int is_connected, is_unwelcome, misses_inviter;
+    int is_connected, is_unwelcome, misses_inviter, has_warned;
     char *offer; /* NULL: none yet */
     int was_asked;
     size_t rank, nodes, ready;
@@ -233,11 +233,16 @@ consider(visit *self)
 
 /* Rank 0 may start long after the other ranks. */
 static p2p_status
-check_rank_0(const visit *self, double now)
+check_rank_0(visit *self, double now)
 {
     if (self->failing_since > 0 && self->heard == 0 && now - self->failing_since > FIRST_REPLY)
         return p2p_fail(P2P_EREFUSED, "%s does not accept the secret: expected rank 0 there, with the same secret",
                         self->address);
+    if (self->heard == 0 && now - self->began > FIRST_REPLY && self->failing_since == 0 && !self->has_warned) {
+        self->has_warned = 1;
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "waiting for rank 0 at %s, for up to %s", self->address,
+                         p2p_quantity_format(P2P_TIME, self->config->seconds).s);
+    }
     if (now - self->began < self->config->seconds)
         return P2P_OK;
     return p2p_fail(P2P_ETIMEDOUT, "%s: %s after %s: check the %s, or raise connect-timeout", self->address,

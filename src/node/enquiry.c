@@ -69,6 +69,7 @@ enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoi
     p2pi_header h = { .kind = P2PI_ENQUIRY, .flags = flags };
     uint8_t request[P2PI_HEADER_BYTES], *reply;
     const int secure = swarm->values.security == P2PI_SECURITY_CURVE;
+    const p2pi_way way = { .endpoint = endpoint, .direct = swarm->is_launched };
     size_t rank = 0, len;
     p2p_status st;
 
@@ -79,7 +80,7 @@ enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoi
         (st = name_sender(&h, swarm, identity, rank)) != P2P_OK)
         return st;
     p2pi_header_write(&h, request);
-    st = p2pi_zmq_call(endpoint, secure ? p2p_swarm_public_key(swarm, rank) : NULL, identity, request, sizeof request,
+    st = p2pi_zmq_call(&way, secure ? p2p_swarm_public_key(swarm, rank) : NULL, identity, request, sizeof request,
                        seconds, &reply, &len);
     if (st == P2P_OK && (st = read_health(endpoint, reply, len)) == P2P_OK)
         *text = (char *)reply;

@@ -214,6 +214,8 @@ print_choices(node_launch *self, const p2p_swarm *swarm, size_t nodes)
                       "p2popt node: the %zu ranks share the rows of %s; with --shard own, each has its own table",
                       nodes, self->data.s);
     method_choice_print(&self->command, &self->choice);
+    if (strcmp(self->launcher.name, "P2POPT_MEET") == 0)
+        fprintf(stderr, "p2popt node: rank 0 waits for the other ranks at %s\n", getenv("P2POPT_MEET"));
 }
 
 /* The choices depend on the table, so only rank 0 makes them. */
@@ -232,13 +234,11 @@ choose(void *user, p2p_swarm *swarm, size_t nodes)
 }
 
 static void
-print_notice(void *user, int level, size_t rank, const char *line)
+print_warning(void *user, int level, size_t rank, const char *line)
 {
-    const node_launch *self = user;
-
-    (void)rank;
-    if (level <= 1 || (level == 2 && self->launcher.rank == 0))
-        fprintf(stderr, "p2popt node: rank %zu: %s\n", self->launcher.rank, line);
+    (void)user;
+    (void)level;
+    fprintf(stderr, "p2popt node: rank %zu: %s\n", rank, line);
 }
 
 /* The choices of rank 0 may add options to a spec, and replace auto. */
@@ -277,7 +277,7 @@ node_launch_start(node_launch *self, p2p_swarm **swarm, const char **output)
 
     self->place.size = sizeof self->place;
     self->place.prepare = choose;
-    self->place.on_log = print_notice;
+    self->place.on_log = print_warning;
     self->place.user = self;
     p2pi_os_forbid_core_dumps();
     if (st == P2P_OK && (st = p2p_swarm_launched(self->swarm, &self->place)) == P2P_OK && self->place.rank != 0) {

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/fail.h"
 #include "transport/zmq/zmq_socket.h"
-#include "transport/zmq/zmq_tunnel.h"
 
 #include <p2popt/units.h>
 #include <stdlib.h>
@@ -44,18 +43,19 @@ exchange(void *socket, const char *endpoint, const uint8_t *message, size_t size
 }
 
 p2p_status
-p2pi_zmq_call(const char *endpoint, const char *key, const p2p_identity *identity, const uint8_t *message,
-              size_t size, double seconds, uint8_t **reply, size_t *len)
+p2pi_zmq_call(const p2pi_way *way, const char *key, const p2p_identity *identity, const uint8_t *message, size_t size,
+              double seconds, uint8_t **reply, size_t *len)
 {
     void *context = zmq_ctx_new(), *socket = context != NULL ? zmq_socket(context, ZMQ_DEALER) : NULL;
     p2p_status st = key != NULL ? p2pi_zmq_check_identity(identity) : P2P_OK;
+    const char *endpoint = way->endpoint;
     p2pi_tunnel *tunnel = NULL;
     char why[400];
 
     *reply = NULL;
     if (st == P2P_OK && (socket == NULL || !prepare(socket, key, identity)))
         st = p2p_fail(P2P_EIO, "%s: cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
-    if (st == P2P_OK && (st = p2pi_zmq_connect(&tunnel, socket, &(p2pi_way){ .endpoint = endpoint })) == P2P_OK)
+    if (st == P2P_OK && (st = p2pi_zmq_connect(&tunnel, socket, way)) == P2P_OK)
         st = exchange(socket, endpoint, message, size, seconds, reply, len);
     if (st == P2P_ETIMEDOUT && p2pi_tunnel_trouble(tunnel, why, sizeof why))
         st = p2p_fail(st, "%s", why);

@@ -2,6 +2,8 @@
 #ifndef P2PI_ZMQ_CALL_H
 #define P2PI_ZMQ_CALL_H
 
+#include "transport/zmq/zmq_tunnel.h"
+
 #include <p2popt/node.h>
 
 /**
@@ -12,7 +14,7 @@
  * @param reply    len bytes from malloc, followed by a NUL.
  * @return P2P_OK; P2P_ETIMEDOUT; P2P_EIO (no such address); P2P_ENOMEM.
  */
-p2p_status p2pi_zmq_call(const char *endpoint, const char *key, const p2p_identity *identity, const uint8_t *message,
+p2p_status p2pi_zmq_call(const p2pi_way *way, const char *key, const p2p_identity *identity, const uint8_t *message,
                          size_t size, double seconds, uint8_t **reply, size_t *len);
 
 #endif

@@ -1,0 +1,35 @@
+# For tests of launchers. Sourced after swarm_lib.sh.
+unset $(env | sed -n 's/^\(\(SLURM\|PMIX\|PMI\|OMPI\|MASTER\)_[A-Z_0-9]*\|RANK\|WORLD_SIZE\|JOB_COMPLETION_INDEX\)=.*/\1/p')
+mkdir bin && ln -s "$P2POPT" bin && export PATH="$work/bin:$PATH" || exit 99
+
+# enter FOLDER: a new folder with the tables site-0.csv to site-2.csv, which differ in size and content.
+enter() {
+    mkdir "$work/$1" && cd "$work/$1" && set -- "$SRCDIR/examples/hospitals" || return 1
+    cp "$1/ulm/patients.csv" site-0.csv && cp "$1/bonn/patients.csv" site-1.csv && cp "$1/hof/patients.csv" site-2.csv
+}
+
+# The problem of the reference, which scikit-learn has solved for the pooled rows.
+problem="--problem logistic:lambda=0.001"
+# is_optimal MODEL: it has the coefficients of the reference.
+is_optimal() {
+    sed -n 's/^coefficient //p' "$SRCDIR/examples/hospitals/reference.txt" | while read -r name expected; do
+        echo "$name $expected $(json coefficients <"$1" | json "$name")"
+    done | awk 'NF != 3 || ($2 - $3) ^ 2 > 1e-12 { print; wrong = 1 } END { exit wrong || NR == 0 }'
+}
+
+# These options make a run that never converges, so that its result shows each lost or repeated round.
+crawl="--method dgd:step=1e-6 --topology complete --report-every 20 --allow-unmasked"
+endless="--rounds 4000000000"
+# rounds_in LOG PATTERN: the round in the last line that has this text before it.
+rounds_in() { grep -o -e "$2 [0-9]*" "$1" | sed -n '$s/.* //p'; }
+same_results() { for rank in 0 1 2; do cmp "$1/node-$rank.npy" "$2/node-$rank.npy" || return 1; done; }
+
+# use_python: let Python find the package. Returns 1 if it cannot load it.
+use_python() {
+    export P2POPT_LIBRARY="$BUILDDIR/.libs/libp2popt.so" PYTHONPATH="$SRCDIR/python:$BUILDDIR/python"
+    export PYTHONDONTWRITEBYTECODE=1 OPENBLAS_NUM_THREADS=1 OMP_NUM_THREADS=1
+    [ "$PYTHON" != : ] && "$PYTHON" -c 'import p2popt' 2>/dev/null
+}
+# from_manual NAME: a block of p2popt-launch(7).
+from_manual() { "$SRCDIR/tests/page-checks/extract-code" "$SRCDIR/man/p2popt-launch.7" "$1"; }
+skip() { n=$((n + 1)) && echo "ok $n - $1 # SKIP $2"; }
