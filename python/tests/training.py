@@ -1,5 +1,9 @@
 """A small model and its training loop."""
 
+import functools
+import gzip
+import os
+
 import torch
 from processes import local_swarm
 from torch import nn
@@ -24,6 +28,21 @@ def momentum(model):
 def samples(rank, step, count=16):
     x = torch.randn(count, 8, generator=torch.Generator().manual_seed(100 * step + rank))
     return x, (x[:, 0] + x[:, 1] > 0).long()
+
+
+@functools.cache
+def digits():
+    """Return 1400 pictures of 64 pixels and their labels, sorted by class, and 397 other ones for tests."""
+    x, y = torch.zeros(1797, 64), []
+    with gzip.open(f"{os.environ['SRCDIR']}/share/data/digits.svm.gz", "rt") as file:
+        for row, (label, *entries) in zip(x.numpy(), map(str.split, file)):
+            y.append(int(label))
+            for column, value in (entry.split(":") for entry in entries):
+                row[int(column) - 1] = float(value)
+    x, y = x / x.max(), torch.tensor(y)
+    rows, others = torch.randperm(len(y), generator=torch.Generator().manual_seed(0)).split(1400)
+    rows = rows[y[rows].argsort(stable=True)]
+    return x[rows], y[rows], x[others], y[others]
 
 
 def loss_of(model, rank, step):

@@ -7,6 +7,7 @@
 #include "problem/problems.h"
 
 #include <math.h>
+#include <p2popt/average.h>
 #include <stdlib.h>
 
 static p2p_status
@@ -93,7 +94,8 @@ watch_movement(p2pi_engine *self)
         (st = p2p_problem_grad(self->gradients.problem, p2p_view_of(self->x), NULL, 0, g)) == P2P_OK)
         scale = fmax(scale, first->context.step * first->gradient_factor * p2p_vec_norm2(p2p_view_of(g)));
     p2pi_movement_start(&self->movement, v, scale);
-    self->movement.learning = program_computes(self) ? 2 * (first->setting.diameter + 4) : 0;
+    if (program_computes(self) && !(first->method->traits & P2P_METHOD_AVERAGES))
+        self->movement.learning = 2 * (first->setting.diameter + 4);
     first->agreed[first->agreed_count++] = &self->movement.scale;
     return st;
 }

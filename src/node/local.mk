@@ -1,5 +1,6 @@
 libcore_la_SOURCES += \
 	%D%/any_thread.c \
+	%D%/attaching.c \
 	%D%/drive.c %D%/drive.h \
 	%D%/enquiry.c \
 	%D%/node.c \
@@ -9,6 +10,7 @@ libcore_la_SOURCES += \
 	%D%/snapshot.c %D%/snapshot.h \
 	%D%/stepping.c %D%/stepping.h \
 	%D%/turns.c %D%/turns.h \
+	%D%/agreement/attachments.c %D%/agreement/attachments.h \
 	%D%/agreement/check_schedule.c %D%/agreement/check_schedule.h \
 	%D%/agreement/column_statistics.c %D%/agreement/column_statistics.h \
 	%D%/agreement/means.c %D%/agreement/means.h \

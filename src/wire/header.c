@@ -38,6 +38,7 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_MISSING] = "missing",
     [P2PI_STOP] = "stop",
     [P2PI_ROSTER] = "roster",
+    [P2PI_ATTACHMENT] = "attachment",
     [P2PI_SUM] = "sum",
 };
 

@@ -30,6 +30,7 @@
 #include "attack/byzantine.h"
 #include "attack/hostile_link.h"
 #include "data/scan.h"
+#include "node/agreement/attachments.h"
 #include "node/agreement/column_statistics.h"
 #include "node/agreement/means.h"
 #include "node/agreement/model_transfer.h"
@@ -116,6 +117,7 @@ struct p2pi_machine {
     p2pi_model_sync *model_sync;               /* NULL unless every node is a root with a robust aggregator */
     p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
     p2pi_option_changes *option_changes;       /* NULL until an option changes */
+    p2pi_attachments *attachments;             /* NULL until the first attachment */
     p2pi_means *means;                         /* NULL until the first mean */
     p2pi_sums *sums;                           /* NULL until the first sum, unless the run is masked */
     p2pi_roll_call *roll_call;                 /* NULL unless the run is masked */

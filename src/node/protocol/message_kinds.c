@@ -392,6 +392,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_PAIR_REPLY] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
     [P2PI_SET] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
     [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_sum, take_sum, take_sum } },
+    [P2PI_ATTACHMENT] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, OPENED, { p2pi_requests_take_attachment, ignore } },
     [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
 
     [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION,
