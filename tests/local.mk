@@ -84,6 +84,7 @@ once = \
 	%D%/swarm/digits.sh \
 	%D%/swarm/three_sites.sh \
 	%D%/swarm/short_form.sh \
+	%D%/swarm/models.sh \
 	%D%/swarm/site_tables.sh \
 	%D%/swarm/tune.sh
 dist_check_SCRIPTS += $(once)
@@ -121,4 +122,4 @@ message_digests_LDADD = libcore.la
 message_digests_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_engine_hear
 EXTRA_DIST += %D%/messages.txt
 
-EXTRA_DIST += %D%/swarm/sites
+EXTRA_DIST += %D%/swarm/models %D%/swarm/sites

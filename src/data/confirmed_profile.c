@@ -197,7 +197,9 @@ p2pi_profiles_confirm(p2pi_profile *out, const p2pi_site_profiles *sites, const 
     if (e.count <= 2 * e.f)
         return p2p_fail(P2P_EREFUSED, "%zu sites have tables with the same columns: a robust swarm needs %zu",
                         e.count, 2 * e.f + 1);
-    *out = (p2pi_profile){ .count = usual->count, .scale = usual->scale, .missing = usual->missing };
+    *out = (p2pi_profile){
+        .count = usual->count, .scale = usual->scale, .missing = usual->missing, .options = usual->options
+    };
     if ((out->columns = p2pi_arena_array(arena, out->count, sizeof *out->columns)) == NULL)
         return P2P_ENOMEM;
     confirm_sizes(&e, out);

@@ -6,6 +6,7 @@
 #include "data/data_summary.h"
 #include "data/feature_map.h"
 #include "data/passes.h"
+#include "data/reference_levels.h"
 #include "data/schemas.h"
 
 #include <string.h>
@@ -35,6 +36,9 @@ store(const filling *f, size_t local, const p2pi_record *row)
     const p2pi_data_arrays *storage = &f->storage;
 
     storage->labels[local] = row->label;
+    for (size_t kind = 0; row->auxiliary != NULL && kind < P2PI_AUXILIARIES; kind++)
+        if (f->data->auxiliary[kind] != NULL)
+            f->data->auxiliary[kind][local] = row->auxiliary[kind];
     if (storage->columns == NULL)
         for (size_t i = 0; i < row->count; i++)
             storage->values[local * f->data->rows.cols + row->columns[i]] = row->values[i];
@@ -83,7 +87,10 @@ make_space(filling *f, size_t cols, const p2pi_partition *partition, size_t rank
         return st;
     for (size_t i = 0; i < rows && !dense; i++)
         f->storage.starts[i + 1] = f->storage.starts[i] + s->counts[mine[i]];
-    return P2P_OK;
+    for (size_t i = 0; s->table.roles.has_auxiliary && i < P2PI_AUXILIARY_OPTIONS && st == P2P_OK; i++)
+        if (s->table.roles.auxiliary[i] != P2PI_NO_COLUMN)
+            st = p2pi_data_add_auxiliary(f->data, p2pi_auxiliary_kind(i));
+    return st;
 }
 
 static p2pi_sites
@@ -99,6 +106,8 @@ fill(filling *f, const p2p_schema *schema, const p2pi_partition *partition, size
 
     if ((st = make_space(f, schema->features, partition, rank)) != P2P_OK ||
         (st = p2pi_data_describe(f->data, schema)) != P2P_OK ||
+        (st = p2pi_reference_levels(&f->data->whole->references, f->scan->origin.input.param.reference.s, schema,
+                                    f->data->whole->arena)) != P2P_OK ||
         (st = p2pi_data_keep_sites(f->data, sites, f->scan->rows)) != P2P_OK ||
         (st = p2pi_partition_place(partition, rank, f->data)) != P2P_OK ||
         (st = p2pi_scan_read(f->scan, fill_row, f)) != P2P_OK)
@@ -168,9 +177,9 @@ check_site(const p2pi_scan *s, const p2pi_shard_rule *rule)
 }
 
 p2p_status
-p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule)
+p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, const char *name)
 {
-    p2p_status st = p2pi_scan_new(out, path, "", NULL);
+    p2p_status st = p2pi_scan_of_site(out, path, name);
 
     if (st != P2P_OK)
         return st;
@@ -275,7 +284,8 @@ p2pi_data_read(p2p_data **out, p2p_data **held_out, const char *path, const p2p_
 
     *out = *held_out = NULL;
     if ((st = take_shard(&shard, &rule, given != NULL ? given : &all_rows)) != P2P_OK ||
-        (st = rule.own ? p2pi_site_scan(&s, path, &rule) : p2pi_scan_new(&s, path, rule.column.s, NULL)) != P2P_OK)
+        (st = rule.own ? p2pi_site_scan(&s, path, &rule, "own") : p2pi_scan_new(&s, path, rule.column.s, NULL)) !=
+            P2P_OK)
         return st;
     if (rule.own)
         st = read_alone(out, held_out, s, &shard, &rule);

@@ -37,6 +37,14 @@ fail:
 }
 
 p2p_status
+p2pi_data_add_auxiliary(p2p_data *self, size_t kind)
+{
+    if (self->auxiliary[kind] == NULL)
+        self->auxiliary[kind] = p2pi_arena_array(self->arena, self->rows.rows, sizeof(double));
+    return p2pi_arena_status(self->arena);
+}
+
+p2p_status
 p2pi_data_describe(p2p_data *self, const p2p_schema *schema)
 {
     p2pi_whole_set *whole = self->whole = calloc(1, sizeof *whole);

@@ -5,6 +5,7 @@
 #include "data/classes.h"
 #include "data/feature_range.h"
 #include "data/guesses.h"
+#include "data/records.h"
 #include "data/rows.h"
 
 #include <p2popt/data.h>
@@ -24,7 +25,8 @@ typedef struct {
     uint64_t digest;   /* of the file; 0: the nodes have no common file */
     p2pi_ranges ranges;
     const char *const *site_names;
-    int is_user_table; /* a table, and no installed sample. The defaults of problems depend on it */
+    const size_t *references; /* the reference level of each column (reference_levels.h); NULL: the first ones */
+    int is_user_table;        /* a table, and no installed sample. The defaults of problems depend on it */
     char unequal[P2PI_NOTICE_MAX];
     p2pi_interpretation read;
 } p2pi_whole_set;
@@ -33,9 +35,10 @@ struct p2p_data {
     p2pi_arena *arena; /* holds the rows */
     p2pi_rows rows;
     const double *labels;
-    size_t total;      /* rows of all nodes; 0: not known */
-    size_t first;      /* rows of the nodes with a lower rank */
-    int own;           /* each node has its own file */
+    double *auxiliary[P2PI_AUXILIARIES]; /* a number for each row; NULL: the set has none */
+    size_t total;                        /* rows of all nodes; 0: not known */
+    size_t first;                        /* rows of the nodes with a lower rank */
+    int own;                             /* each node has its own file */
     int is_substitute; /* the rows stand for a file on another machine, whose classes are not known */
     p2pi_classes classes;
     p2p_schema schema;
@@ -61,6 +64,8 @@ typedef struct {
  */
 p2p_status p2pi_data_make(p2p_data **out, p2pi_data_arrays *storage, size_t rows, size_t cols, int dense,
                           size_t entries);
+/** Give a new set these numbers, which the caller fills. */
+p2p_status p2pi_data_add_auxiliary(p2p_data *self, size_t kind);
 /** Copy the schema, and begin the facts about all rows. */
 p2p_status p2pi_data_describe(p2p_data *self, const p2p_schema *schema);
 /** Share the schema and these facts with another set. */

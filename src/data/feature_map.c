@@ -129,5 +129,7 @@ p2pi_features_of(const p2pi_features *self, const p2pi_record *row)
             self->indices[n] += (uint32_t)place_of(c, value);
         n += (value != 0) | c->keeps_zero;
     }
-    return (p2pi_record){ p2pi_features_label(self, row->label), n, self->indices, self->values, row->site };
+    return (p2pi_record){
+        p2pi_features_label(self, row->label), n, self->indices, self->values, row->site, row->auxiliary
+    };
 }

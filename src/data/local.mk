@@ -19,6 +19,7 @@ libcore_la_SOURCES += \
 	%D%/profile_sum.c %D%/profile_sum.h \
 	%D%/rare_levels.c %D%/rare_levels.h \
 	%D%/records.h \
+	%D%/reference_levels.c %D%/reference_levels.h \
 	%D%/scan.c %D%/scan.h \
 	%D%/schemas.c %D%/schemas.h \
 	%D%/site_comparison.c %D%/site_comparison.h \
@@ -31,11 +32,13 @@ libcore_la_SOURCES += \
 	%D%/formats/lines.c %D%/formats/lines.h \
 	%D%/formats/npy_arrays.c %D%/formats/npy_arrays.h \
 	%D%/formats/npy_rows.c \
+	%D%/table/auxiliary_columns.c %D%/table/auxiliary_columns.h \
 	%D%/table/cells.c %D%/table/cells.h \
 	%D%/table/column_roles.c %D%/table/column_roles.h \
 	%D%/table/column_survey.c %D%/table/column_survey.h \
 	%D%/table/column_verdict.c %D%/table/column_verdict.h \
 	%D%/table/levels.c %D%/table/levels.h \
+	%D%/table/site_column.c %D%/table/site_column.h \
 	%D%/table/table_rows.c %D%/table/table_rows.h
 
 # Row products.

@@ -158,6 +158,13 @@ copy_all(FILE *from, int to)
     return !ferror(from);
 }
 
+void
+p2pi_origin_name_site(p2pi_origin *o, const char *name)
+{
+    if (strcmp(o->input.param.site.s, "auto") == 0)
+        snprintf(o->input.param.site.s, sizeof o->input.param.site.s, "%s", name);
+}
+
 p2p_status
 p2pi_origin_open(p2pi_origin *o)
 {

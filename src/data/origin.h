@@ -22,6 +22,9 @@ p2pi_origin_is_user_table(const p2pi_origin *o)
     return o->format->open != NULL && !o->is_sample;
 }
 
+/** For a site with its own file: replace the data option site=auto by its name. */
+void p2pi_origin_name_site(p2pi_origin *o, const char *name);
+
 /** Complete the input. A pipe is copied into memory. Close the origin afterwards, also after P2P_EIO. */
 p2p_status p2pi_origin_open(p2pi_origin *o);
 void p2pi_origin_close(p2pi_origin *o);

@@ -43,6 +43,7 @@ typedef struct {
     p2pi_class_list classes;      /* of labels that are numbers */
     p2p_scale scale;
     p2p_missing missing;
+    uint32_t options;  /* p2pi_auxiliary_digest */
     uint64_t held_out; /* rows that sites keep for validation. They count in all other members */
 } p2pi_profile;
 

@@ -39,6 +39,11 @@ compare_forms(const p2pi_profile *a, const char *us, const p2pi_profile *b, cons
     if (a->scale != b->scale || a->missing != b->missing)
         return p2p_fail(P2P_EREFUSED, "%s and %s differ in the data option %s: expected the same value at all sites",
                         them, us, a->scale != b->scale ? "scale" : "missing");
+    if (a->options != b->options)
+        return p2p_fail(P2P_EREFUSED,
+                        "%s and %s differ in the data option weight, offset, exposure, trials, time or reference: "
+                        "expected the same value at all sites",
+                        them, us);
     if (label != NULL && strcmp(label, b->columns[0].name) != 0)
         return p2p_fail(P2P_EREFUSED,
                         "%s has its labels in column \"%.64s\", %s in column \"%.64s\": expected the same column; "

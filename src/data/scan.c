@@ -29,6 +29,8 @@ static void
 stir_row(uint64_t *digest, const p2pi_record *row)
 {
     stir_number(digest, row->label);
+    for (size_t i = 0; row->auxiliary != NULL && i < P2PI_AUXILIARIES; i++)
+        stir_number(digest, row->auxiliary[i]);
     for (size_t i = 0; i < row->count; i++)
         if (row->values[i] != 0) {
             stir(digest, row->columns ? row->columns[i] : i);
@@ -173,7 +175,9 @@ complete(p2pi_scan *self)
     for (size_t i = 0; i < p->count; i++)
         if (complete_column(self, i) != P2P_OK)
             return P2P_ENOMEM;
-    if (p->columns[0].level_count == 0)
+    if (self->origin.input.param.trials.s[0] != '\0') /* successes are no classes */
+        p2pi_profile_forget_classes(p);
+    else if (p->columns[0].level_count == 0)
         p2pi_class_list_add(&p->classes, self->labels, self->rows);
     stir(&self->digest, p->scale);
     return self->sites != NULL ? order_sites(self) : P2P_OK;
@@ -204,6 +208,7 @@ open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
         return st;
     p->scale = param->scale > P2P_SCALE_RANGE ? P2P_SCALE_RANGE : (p2p_scale)param->scale; /* minmax is range */
     p->missing = (p2p_missing)param->missing;
+    p->options = p2pi_auxiliary_digest(param);
     p->count = p2pi_scan_is_table(self) ? self->table.roles.count : 1;
     p->columns = p2pi_arena_array(self->arena, p->count, sizeof *p->columns);
     self->codes = p2pi_arena_array(self->arena, p->count, sizeof *self->codes);
@@ -222,18 +227,32 @@ first_pass(p2pi_scan *self, const char *site, const p2p_schema *schema)
     return st;
 }
 
-p2p_status
-p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema)
+static p2p_status
+scan_file(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema, const char *own_name)
 {
     p2pi_scan *self = *out = calloc(1, sizeof *self);
     p2p_status st;
 
     if (self == NULL)
         return p2pi_fail_memory("data", sizeof *self);
-    if ((st = p2pi_origin_find(&self->origin, path)) != P2P_OK ||
-        (st = p2pi_scan_check(&self->origin, site)) != P2P_OK || (st = first_pass(self, site, schema)) != P2P_OK)
+    if ((st = p2pi_origin_find(&self->origin, path)) == P2P_OK && own_name != NULL)
+        p2pi_origin_name_site(&self->origin, own_name);
+    if (st != P2P_OK || (st = p2pi_scan_check(&self->origin, site)) != P2P_OK ||
+        (st = first_pass(self, site, schema)) != P2P_OK)
         p2pi_scan_destroy(out);
     return st;
+}
+
+p2p_status
+p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema)
+{
+    return scan_file(out, path, site, schema, NULL);
+}
+
+p2p_status
+p2pi_scan_of_site(p2pi_scan **out, const char *path, const char *name)
+{
+    return scan_file(out, path, "", NULL, name);
 }
 
 void

@@ -37,6 +37,8 @@ p2p_status p2pi_scan_check(const p2pi_origin *origin, const char *site);
  * @param site, schema as for p2pi_table_open.
  */
 p2p_status p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema);
+/** As p2pi_scan_new, for the own file of the site with this name. */
+p2p_status p2pi_scan_of_site(p2pi_scan **out, const char *path, const char *name);
 void p2pi_scan_destroy(p2pi_scan **self);
 
 /** Visit all rows again. */

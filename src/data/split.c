@@ -41,6 +41,12 @@ pick(p2p_data **out, const p2p_data *whole, const p2pi_partition *partition, siz
         storage.labels[i] = whole->labels[rows[i]];
         at += n;
     }
+    for (size_t kind = 0; kind < P2PI_AUXILIARIES; kind++) {
+        if (whole->auxiliary[kind] != NULL && (st = p2pi_data_add_auxiliary(*out, kind)) != P2P_OK)
+            return st;
+        for (size_t i = 0; whole->auxiliary[kind] != NULL && i < count; i++)
+            (*out)->auxiliary[kind][i] = whole->auxiliary[kind][rows[i]];
+    }
     p2pi_data_inherit(*out, whole);
     return p2pi_partition_place(partition, node, *out);
 }

@@ -177,6 +177,7 @@ take_settings(p2p_model *self)
 {
     const int kind = choice_of(self->document, "kind", (const char *const[]){ P2PI_MODEL_KINDS, NULL });
     const int missing = choice_of(self->document, "missing", (const char *const[]){ P2PI_MODEL_MISSING, NULL });
+    const int response = choice_of(self->document, "predicts", (const char *const[]){ P2PI_MODEL_RESPONSES, NULL });
     const json_int_t features = json_integer_value(json_object_get(self->document, "feature_count"));
 
     if (choice_of(self->document, "format", (const char *const[]){ P2PI_MODEL_FORMAT, NULL }) != 0)
@@ -187,6 +188,9 @@ take_settings(p2p_model *self)
         return refuse("kind", "linear, relu, tanh or rvfl");
     if (missing < 0)
         return refuse("missing", "error, mean or drop");
+    if (response < 0 && json_object_get(self->document, "predicts") != NULL)
+        return refuse("predicts", "score, count, relative risk or probability");
+    self->predictor.response = response < 0 ? P2PI_RESPONSE_SCORE : (p2pi_response)response;
     self->info.kind = self->predictor.kind = (p2p_model_kind)kind;
     self->predictor.logits = json_is_true(json_object_get(self->document, "logits"));
     self->schema.missing = (p2p_missing)missing;

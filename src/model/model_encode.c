@@ -12,7 +12,7 @@
 enum { UNNAMED_MAX = 100000 };
 
 static const char *const kinds[] = { P2PI_MODEL_KINDS }, *const scales[] = { P2PI_MODEL_SCALES },
-                         *const missing[] = { P2PI_MODEL_MISSING };
+                         *const missing[] = { P2PI_MODEL_MISSING }, *const responses[] = { P2PI_MODEL_RESPONSES };
 
 /* ---- columns and classes */
 
@@ -257,6 +257,8 @@ p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p
 
     if (model->kind != P2P_MODEL_NONE) {
         failed |= json_object_update_new(all, label_json(model, &schema->label));
+        if (model->response != P2PI_RESPONSE_SCORE)
+            failed |= json_object_set_new(all, "predicts", json_string(responses[model->response]));
         failed |= needs_npz(model, schema) ? json_object_set_new(all, "layers", json_null())
                                            : json_object_update_new(all, coefficients_json(model, schema));
         failed |= json_object_update_new(all, schema_json(schema));

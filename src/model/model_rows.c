@@ -1,5 +1,6 @@
 /* Reads new rows for a model, with the options of the training data that they need. */
 #include "base/host.h"
+#include "base/text.h"
 #include "model/model_state.h"
 
 #include <fnmatch.h>
@@ -35,9 +36,9 @@ options_length(const char *spec)
     return rest[strcspn(rest, "=/:")] == '=' && strchr(rest, ':') != NULL ? strcspn(rest, ":") : 0;
 }
 
-/* Returns the length of the option "na=WORDS" at *option, or 0. Commas in parentheses separate no options. */
+/* Returns the length of the option "KEY=VALUE" at *option, or 0. Commas in parentheses separate no options. */
 static int
-find_na(const char *spec, const char **option)
+find_option(const char *spec, const char *key, const char **option)
 {
     const size_t end = TABLE_PREFIX + options_length(spec);
 
@@ -45,7 +46,7 @@ find_na(const char *spec, const char **option)
         for (int depth = 0; i < end && (spec[i] != ',' || depth > 0); i++)
             depth += (spec[i] == '(') - (spec[i] == ')');
         *option = spec + start;
-        if (strncmp(*option, "na=", strlen("na=")) == 0)
+        if (strncmp(*option, key, strlen(key)) == 0)
             return (int)(i - start);
     }
     return 0;
@@ -64,18 +65,24 @@ table_format(const char *spec)
     return fnmatch("*.[ct]sv", spec, 0) == 0 || fnmatch("*.[ct]sv.gz", spec, 0) == 0 ? "csv" : NULL;
 }
 
-/* A code such as -999 that meant a missing value in the training must not count as a number. */
+/* A code such as -999 that meant a missing value in the training must not count as a number. A score has its offset. */
 static p2p_status
-read_with_na(const p2p_model *self, const char *path, p2p_data **out)
+read_with_options(const p2p_model *self, const char *path, p2p_data **out)
 {
-    const char *na = "", *own, *format = table_format(path);
+    static const char *const keys[] = { "na=", "offset=", "exposure=" };
+    const char *option = "", *own, *format = table_format(path);
     const char *rest = path + (has_table_prefix(path) ? TABLE_PREFIX : 0);
-    const int length = find_na(self->data_spec, &na);
-    char spec[8192];
+    char options[1024] = "", spec[8192];
 
-    if (length == 0 || format == NULL || find_na(path, &own) > 0)
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        const int length = find_option(self->data_spec, keys[i], &option);
+
+        if (length > 0 && find_option(path, keys[i], &own) == 0)
+            p2pi_text_append(options, sizeof options, "%s%.*s", options[0] != '\0' ? "," : "", length, option);
+    }
+    if (options[0] == '\0' || format == NULL)
         return p2p_data_read_as(out, path, &self->schema);
-    snprintf(spec, sizeof spec, "%.3s:%.*s%c%s", format, length, na, options_length(path) > 0 ? ',' : ':', rest);
+    snprintf(spec, sizeof spec, "%.3s:%s%c%s", format, options, options_length(path) > 0 ? ',' : ':', rest);
     return p2p_data_read_as(out, spec, &self->schema);
 }
 
@@ -94,5 +101,5 @@ p2p_model_read_rows(const p2p_model *self, const char *path, p2p_data **out)
         if (p2p_data_read_as(out, spec, &self->schema) == P2P_OK)
             return P2P_OK;
     }
-    return read_with_na(self, path, out);
+    return read_with_options(self, path, out);
 }

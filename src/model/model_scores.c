@@ -132,14 +132,29 @@ score_by_rvfl(const p2p_array *a, const p2pi_rows *rows, const p2p_array *scores
     return P2P_OK;
 }
 
+/* offsets may be NULL. */
+static void
+respond(p2pi_response response, const double *offsets, size_t rows, double *scores)
+{
+    for (size_t j = 0; j < rows; j++) {
+        scores[j] += offsets != NULL ? offsets[j] : 0;
+        if (response != P2PI_RESPONSE_SCORE)
+            scores[j] = response == P2PI_RESPONSE_PROBABILITY ? 1 / (1 + exp(-scores[j])) : exp(scores[j]);
+    }
+}
+
 p2p_status
 p2pi_predictor_scores(const p2pi_predictor *self, const p2p_data *data, p2p_array *scores)
 {
     const p2pi_rows *rows = &data->rows;
     const int rvfl = self->kind == P2P_MODEL_RVFL;
+    p2p_status st;
 
     *scores = (p2p_array){ NULL, rows->rows, self->arrays[self->count - 1].rows, 2, P2P_F64 };
     if ((scores->data = calloc(scores->rows, scores->cols * sizeof(double))) == NULL)
         return p2pi_fail_memory("scores", scores->rows * scores->cols * sizeof(double));
-    return rvfl ? score_by_rvfl(self->arrays, rows, scores) : score_by_layers(self, rows, scores);
+    st = rvfl ? score_by_rvfl(self->arrays, rows, scores) : score_by_layers(self, rows, scores);
+    if (scores->cols == 1)
+        respond(self->response, data->auxiliary[P2PI_OFFSETS], scores->rows, scores->data);
+    return st;
 }

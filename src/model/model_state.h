@@ -9,10 +9,11 @@
 #include <p2popt/statistics.h>
 
 #define P2PI_MODEL_FORMAT "p2popt model 1"
-/* The words for p2p_model_kind, p2p_scale and p2p_missing, and for p2p_end from P2P_END_ROUNDS on. */
+/* The words for p2p_model_kind, p2p_scale, p2p_missing and p2pi_response, and for p2p_end from P2P_END_ROUNDS on. */
 #define P2PI_MODEL_KINDS "none", "linear", "relu", "tanh", "rvfl"
 #define P2PI_MODEL_SCALES "none", "standard", "range"
 #define P2PI_MODEL_MISSING "error", "mean", "drop"
+#define P2PI_MODEL_RESPONSES "score", "count", "relative risk", "probability"
 #define P2PI_MODEL_ENDS "rounds", "tolerance", "stopped", "failed", "left"
 
 /* A new model also gets its description from its document, so it predicts like one that was written and read. */

@@ -201,7 +201,8 @@ predict(const p2p_model *model, const p2p_data *rows, p2p_prediction *out)
         return st;
     if (scored.classes > 0)
         return classify(&scored, model->predictor.logits, out);
-    measure_regression(&scored, out);
+    if (model->predictor.response == P2PI_RESPONSE_SCORE || model->predictor.response == P2PI_RESPONSE_COUNT)
+        measure_regression(&scored, out);
     return P2P_OK;
 }
 

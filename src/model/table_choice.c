@@ -200,6 +200,25 @@ check_label(const chooser *self)
     }
 }
 
+/* Returns 0 unless an option of the data belongs to one model. */
+static int
+choose_by_option(chooser *self)
+{
+    static const struct {
+        const char *option, *problem, *model;
+    } rows[] = { { "time", "cox", "Cox regression, stratified by site" },
+                 { "trials", "logistic", "logistic regression" },
+                 { "exposure", "poisson", "Poisson regression" } };
+
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+        if (is_given(self, rows[i].option)) {
+            snprintf(self->choice.problem_spec.s, P2P_TEXT_MAX, "%s", rows[i].problem);
+            EXPLAIN(self, "the table has the option %s, so the model is %s\n", rows[i].option, rows[i].model);
+            return 1;
+        }
+    return 0;
+}
+
 /* Softmax regression has no table of coefficients. Its penalty makes the optimum unique, also for separable classes. */
 static void
 choose_problem(chooser *self)
@@ -236,7 +255,8 @@ label_needs_text(const chooser *self)
 
     if (is_text(self, 0))
         return p2pi_column_verdict(&self->survey, 0) == P2PI_COLUMN_CODES;
-    return problem != NULL && problem->accuracy != NULL && c->distinct_numbers <= P2PI_SURVEY_DISTINCT &&
+    return problem != NULL && p2pi_problem_has_classes(problem) && !is_given(self, "trials") &&
+           c->distinct_numbers <= P2PI_SURVEY_DISTINCT &&
            p2pi_classes_numbers(&classes, &count, &scale, &shift) != P2P_OK;
 }
 
@@ -321,7 +341,7 @@ choose_from_rows(chooser *self)
         (st = survey_with_markers(self)) != P2P_OK)
         return st;
     self->choice.rows = self->survey.rows;
-    if ((st = check_label(self)) == P2P_OK && self->choice.problem == NULL)
+    if ((st = check_label(self)) == P2P_OK && self->choice.problem == NULL && !choose_by_option(self))
         choose_problem(self);
     if (st == P2P_OK)
         st = choose_columns(self);
@@ -331,7 +351,7 @@ choose_from_rows(chooser *self)
 static p2p_status
 choose_without_rows(chooser *self)
 {
-    if (self->choice.problem == NULL)
+    if (self->choice.problem == NULL && !choose_by_option(self))
         return p2p_fail(P2P_EINVAL,
                         "%s is not on this machine, so its label cannot choose the model: name the problem, such as "
                         "logistic, softmax or least-squares",
@@ -376,6 +396,8 @@ choose(chooser *self)
         return st;
     if (snprintf(c->problem_spec.s, P2P_TEXT_MAX, "%s", c->problem != NULL ? c->problem : "") >= P2P_TEXT_MAX)
         return p2p_fail(P2P_ENOSPC, "problem %.60s...: expected fewer than %d bytes", c->problem, P2P_TEXT_MAX);
+    if (self->rule.own)
+        p2pi_origin_name_site(&self->origin, "own");
     st = self->rule.own && access(self->origin.input.path, F_OK) != 0 ? choose_without_rows(self)
                                                                       : choose_from_rows(self);
     if (st == P2P_OK && !write_data_spec(self))

@@ -3,6 +3,7 @@
 #include "base/fail.h"
 #include "data/data_read.h"
 #include "data/empty_columns.h"
+#include "data/table/auxiliary_columns.h"
 #include "node/protocol/machine.h"
 #include "swarm/description.h"
 
@@ -53,6 +54,23 @@ make_substitute(p2p_data **out, size_t features)
     return st;
 }
 
+/* The problem must take the columns that the options of the data name. */
+static p2p_status
+add_auxiliaries(p2p_data *data, const p2pi_table_param *param)
+{
+    for (size_t option = 0; option < P2PI_AUXILIARY_OPTIONS; option++) {
+        const size_t kind = p2pi_auxiliary_kind(option);
+
+        if (p2pi_auxiliary_column(param, option)[0] == '\0')
+            continue;
+        if (p2pi_data_add_auxiliary(data, kind) != P2P_OK)
+            return P2P_ENOMEM;
+        for (size_t j = 0; j < data->rows.rows; j++)
+            data->auxiliary[kind][j] = 1;
+    }
+    return P2P_OK;
+}
+
 static p2p_status
 try_substitute(const p2p_node_config *config, const p2pi_origin *origin, const p2pi_shard_rule *rule, size_t size)
 {
@@ -65,7 +83,8 @@ try_substitute(const p2p_node_config *config, const p2pi_origin *origin, const p
     data->own = rule->own;
     data->whole->is_user_table = p2pi_origin_is_user_table(origin);
     data->is_substitute = 1;
-    if ((st = open_problem(&problem, config, data)) == P2P_OK)
+    if ((st = add_auxiliaries(data, &origin->input.param)) == P2P_OK &&
+        (st = open_problem(&problem, config, data)) == P2P_OK)
         st = rehearse(*config, problem);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);

@@ -1,7 +1,7 @@
 /*
  * Linear models: f_i(x) = (1/m) sum_j phi(a_j'x, b_j) + r(x), one row of a table each. Gradient A' phi'(A x) / m +
  * grad r, Hessian A' diag(phi'') A / m + Hess r. An intercept is one more entry of x, behind the features, not
- * regularised.
+ * regularised. A row may have a weight, which multiplies phi, and an offset, which is added to a_j'x.
  */
 #include "problem/problems.h"
 
@@ -9,6 +9,7 @@
 #include "base/fail.h"
 #include "base/numeric/sum.h"
 #include "problem/bound.h"
+#include "problem/likelihood.h"
 #include "problem/linear_losses.h"
 
 #include <math.h>
@@ -24,8 +25,10 @@ typedef struct {
 typedef struct {
     linear_param param; /* first: options are parsed into it */
     p2pi_rows a;
+    const p2pi_loss *loss;
     const double *b;
-    double scale, shift; /* with two classes: b = label * scale + shift */
+    const double *weights, *offsets; /* by row; NULL: 1 and 0 */
+    double scale, shift;             /* with two classes: b = label * scale + shift */
 } linear;
 
 typedef enum { REGULAR_NONE, REGULAR_L2, REGULAR_NONCONVEX } regular;
@@ -111,7 +114,27 @@ next_block(const linear *s, block *k, size_t all, const double *x)
         k->b[i] = s->b[p2pi_pick_at(&k->pick, i)];
     if (x != NULL)
         p2pi_rows_times(&s->a, k->pick, x, k->u);
+    for (size_t i = 0; x != NULL && s->offsets != NULL && i < k->pick.count; i++)
+        k->u[i] += s->offsets[p2pi_pick_at(&k->pick, i)];
     return 1;
+}
+
+static double
+weight_of(const linear *s, size_t row)
+{
+    return s->weights != NULL ? s->weights[row] : 1;
+}
+
+/* The weighted phi, phi' or phi'' of a block. A row of weight 0 has no effect, also if its loss overflows. */
+static void
+apply(const linear *s, p2pi_loss_pass *pass, const block *k, const double *u, double *out)
+{
+    pass(s->param.width, k->pick.count, u, k->b, out);
+    for (size_t i = 0; s->weights != NULL && i < k->pick.count; i++) {
+        const double weight = s->weights[p2pi_pick_at(&k->pick, i)];
+
+        out[i] = weight > 0 ? weight * out[i] : 0;
+    }
 }
 
 static double
@@ -124,7 +147,7 @@ linear_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
     while (next_block(s, &k, m, x)) {
         double phi[P2PI_BLOCK], part;
 
-        model_of(self)->loss->value(s->param.width, k.pick.count, k.u, k.b, phi);
+        apply(s, s->loss->value, &k, k.u, phi);
         P2PI_SUM(part, k.pick.count, i, phi[i]);
         sum += part;
     }
@@ -141,7 +164,7 @@ linear_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, dou
     while (next_block(s, &k, m, x)) {
         double slope[P2PI_BLOCK];
 
-        model_of(self)->loss->slope(s->param.width, k.pick.count, k.u, k.b, slope);
+        apply(s, s->loss->slope, &k, k.u, slope);
         p2pi_rows_add(&s->a, k.pick, slope, g);
     }
     for (size_t i = 0; i < self->dim; i++)
@@ -160,7 +183,7 @@ linear_hvp(p2p_problem *self, const double *x, const double *v, double *h)
     while (next_block(s, &k, self->samples, x)) {
         double w[P2PI_BLOCK], along[P2PI_BLOCK];
 
-        model_of(self)->loss->curve(s->param.width, k.pick.count, k.u, k.b, w);
+        apply(s, s->loss->curve, &k, k.u, w);
         p2pi_rows_times(&s->a, k.pick, v, along);
         for (size_t i = 0; i < k.pick.count; i++)
             w[i] *= along[i];
@@ -183,7 +206,7 @@ least_curves(const p2p_problem *self, const block *k, double margin, double *w)
 
         for (size_t i = 0; i < k->pick.count; i++)
             u[i] = k->u[i] + (side ? -margin : margin);
-        model_of(self)->loss->curve(s->param.width, k->pick.count, u, k->b, curve);
+        apply(s, s->loss->curve, k, u, curve);
         for (size_t i = 0; i < k->pick.count; i++)
             w[i] = side ? fmin(w[i], curve[i]) : curve[i];
     }
@@ -206,7 +229,8 @@ hessian_within(p2p_problem *self, const double *x, double margin, double *h)
         if (x != NULL)
             least_curves(self, &k, margin, w);
         for (size_t i = 0; i < k.pick.count; i++)
-            w[i] = (x != NULL ? w[i] : model_of(self)->loss->curvature(s->param.width)) / (double)self->samples;
+            w[i] = (x != NULL ? w[i] : weight_of(s, k.pick.first + i) * s->loss->curvature(s->param.width)) /
+                   (double)self->samples;
         p2pi_rows_gram(&s->a, k.pick.first, k.pick.count, w, h, d, work);
     }
     for (size_t i = 0; i < s->a.cols; i++)
@@ -226,7 +250,7 @@ linear_least_hessian(p2p_problem *self, const double *x, double *h, double *radi
     const linear *s = self->state;
     const double margin = s->param.width > 0 ? s->param.width / 8 : 0.5;
 
-    *radius = model_of(self)->loss->quadratic ? INFINITY : margin / p2pi_longest_row(&s->a);
+    *radius = s->loss->quadratic ? INFINITY : margin / p2pi_longest_row(&s->a);
     return hessian_within(self, x, margin, h);
 }
 
@@ -236,7 +260,7 @@ linear_sample_smoothness(p2p_problem *self, double *each)
     const linear *s = self->state;
 
     for (size_t j = 0; j < self->samples; j++)
-        each[j] = model_of(self)->loss->curvature(s->param.width) * p2pi_rows_square(&s->a, j) +
+        each[j] = weight_of(s, j) * s->loss->curvature(s->param.width) * p2pi_rows_square(&s->a, j) +
                   regular_curve(model_of(self)->regular, s->param.lambda, 0);
 }
 
@@ -245,13 +269,17 @@ linear_accuracy(p2p_problem *self, const double *x)
 {
     const linear *s = self->state;
     block k = { .pick = { NULL, 0, 0 } };
-    size_t right = 0;
+    double right = 0, all = 0;
 
     while (next_block(s, &k, self->samples, x)) {
-        for (size_t i = 0; i < k.pick.count; i++)
-            right += (k.u[i] >= 0) == (k.b[i] > 0);
+        for (size_t i = 0; i < k.pick.count; i++) {
+            const double positive = fmax(k.b[i], 0), weight = weight_of(s, k.pick.first + i);
+
+            right += weight * (k.u[i] >= 0 ? positive : 1 - positive);
+            all += weight;
+        }
     }
-    return (double)right / (double)self->samples;
+    return right / all;
 }
 
 static p2p_status
@@ -260,8 +288,10 @@ linear_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
     const linear *s = self->state;
 
     out->kind = P2P_MODEL_LINEAR;
-    out->logits = model_of(self)->loss == &p2pi_loss_logistic;
-    if (model_of(self)->loss->two_classes)
+    out->logits = s->loss == &p2pi_loss_logistic;
+    if (s->loss == &p2pi_loss_poisson || s->loss == &p2pi_loss_binomial)
+        out->response = s->loss == &p2pi_loss_poisson ? P2PI_RESPONSE_COUNT : P2PI_RESPONSE_PROBABILITY;
+    if (s->loss->two_classes)
         p2pi_predictor_signs(out, s->scale, s->shift);
     return p2pi_predictor_layer(out, 1, s->a.cols, x, s->param.intercept ? x + s->a.cols : NULL);
 }
@@ -273,16 +303,18 @@ linear_constants(p2p_problem *self, double *smoothness, double *convexity)
 {
     const linear *s = self->state;
     const model *model = model_of(self);
-    double largest;
+    double largest, heaviest = s->weights == NULL;
     p2p_status st;
 
     if ((st = p2pi_rows_largest(&s->a, &largest)) != P2P_OK ||
         (st = p2pi_problem_measure_diagonal(self, &s->a, largest)) != P2P_OK)
         return st;
-    *smoothness = model->loss->curvature(s->param.width) * largest;
+    for (size_t j = 0; s->weights != NULL && j < self->samples; j++)
+        heaviest = fmax(heaviest, s->weights[j]);
+    *smoothness = s->loss->curvature(s->param.width) * largest * heaviest;
     *smoothness += regular_curve(model_of(self)->regular, s->param.lambda, 0);
     *convexity = model->regular == REGULAR_L2 && !s->param.intercept ? s->param.lambda : 0;
-    if (model->loss->quadratic && self->samples >= self->dim) {
+    if (s->loss->quadratic && self->samples >= self->dim) {
         double low, radius;
 
         if ((st = p2pi_convexity_near(self, NULL, *smoothness, &low, &radius)) != P2P_OK)
@@ -294,6 +326,38 @@ linear_constants(p2p_problem *self, double *smoothness, double *convexity)
 
 /* ---- opening */
 
+/* A row with n trials is a row of weight n whose label is the fraction of successes. */
+static p2p_status
+take_trials(p2p_problem *self)
+{
+    linear *s = self->state;
+    const double *trials = self->data->auxiliary[P2PI_TRIALS];
+    double *b = p2pi_arena_array(self->arena, 2 * self->samples, sizeof *b), *weights;
+
+    if (b == NULL)
+        return P2P_ENOMEM;
+    if (self->data->schema.label.level_count > 0 || s->param.positive.s[0] != '\0')
+        return p2p_fail(P2P_EINVAL, "with trials, the label has no classes: expected numbers of successes");
+    weights = b + self->samples;
+    for (size_t j = 0; j < self->samples; j++) {
+        b[j] = trials[j] > 0 ? self->data->labels[j] / trials[j] : 0;
+        weights[j] = weight_of(s, j) * trials[j];
+    }
+    s->loss = &p2pi_loss_binomial;
+    s->b = b;
+    s->weights = weights;
+    return P2P_OK;
+}
+
+static p2p_status
+check_counts(const p2p_problem *self)
+{
+    for (size_t j = 0; j < self->samples; j++)
+        if (self->data->labels[j] < 0)
+            return p2p_fail(P2P_EINVAL, "a label is negative: expected counts");
+    return P2P_OK;
+}
+
 static p2p_status
 take_labels(p2p_problem *self)
 {
@@ -302,8 +366,10 @@ take_labels(p2p_problem *self)
     p2p_status st;
 
     s->b = self->data->labels;
-    if (!model_of(self)->loss->two_classes)
-        return P2P_OK;
+    if (s->loss == &p2pi_loss_logistic && self->data->auxiliary[P2PI_TRIALS] != NULL)
+        return take_trials(self);
+    if (!s->loss->two_classes)
+        return s->loss == &p2pi_loss_poisson ? check_counts(self) : P2P_OK;
     if ((st = p2pi_problem_signs(self, s->param.positive.s, &s->scale, &s->shift)) != P2P_OK || s->scale == 1)
         return st;
     if ((b = p2pi_arena_array(self->arena, self->samples, sizeof *b)) == NULL)
@@ -336,22 +402,16 @@ is_strict(const p2p_problem *self)
     return model_of(self)->regular == REGULAR_L2 && s->param.lambda > 0 && s->param.width == 0;
 }
 
-static p2pi_regression
-regression_of(const p2p_problem *self)
+static p2pi_regression_family
+family_of(const p2p_problem *self)
 {
-    const linear *s = self->state;
     const model *model = model_of(self);
-    p2pi_regression facts = { P2PI_NO_REGRESSION, s->param.lambda, .rows = (double)self->samples };
 
     if (model->loss == &p2pi_loss_squares)
-        facts.family = P2PI_LINEAR;
-    if (model->loss == &p2pi_loss_logistic && model->regular == REGULAR_L2) {
-        facts.family = P2PI_LOGISTIC;
-        facts.trials = facts.rows;
-        for (size_t j = 0; j < self->samples; j++)
-            facts.events += s->b[j] > 0;
-    }
-    return facts;
+        return P2PI_LINEAR;
+    if (model->loss == &p2pi_loss_poisson)
+        return P2PI_POISSON;
+    return model->loss == &p2pi_loss_logistic && model->regular == REGULAR_L2 ? P2PI_LOGISTIC : P2PI_NO_REGRESSION;
 }
 
 static p2p_status
@@ -362,6 +422,9 @@ linear_open(p2p_problem *self)
     p2p_status st;
 
     s->a = self->data->rows;
+    s->loss = model_of(self)->loss;
+    s->weights = self->data->auxiliary[P2PI_WEIGHTS];
+    s->offsets = self->data->auxiliary[P2PI_OFFSETS];
     s->a.ones = (int)s->param.intercept;
     self->flags |= model_of(self)->regular == REGULAR_NONCONVEX && s->param.lambda > 0 ? P2P_PROBLEM_NONCONVEX : 0;
     self->flags |= s->param.intercept && is_strict(self) ? P2P_PROBLEM_STRICT : 0;
@@ -371,7 +434,8 @@ linear_open(p2p_problem *self)
         return st;
     if ((st = take_one_norm(self)) != P2P_OK || (st = take_labels(self)) != P2P_OK)
         return st;
-    facts = regression_of(self);
+    facts = p2pi_likelihood_of(family_of(self), self->data, s->b);
+    facts.lambda = s->param.lambda;
     return p2pi_problem_regression(self, &facts);
 }
 
@@ -399,6 +463,9 @@ static const p2p_option logistic_options[] = { P2PI_PENALTY_OPTION(linear_param,
                                                { .key = NULL } };
 static const p2p_option nonconvex_options[] = {
     LAMBDA, POSITIVE, INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL }
+};
+static const p2p_option poisson_options[] = {
+    P2PI_PENALTY_OPTION(linear_param, lambda), INTERCEPT, P2PI_WEIGHTS_OPTION(linear_param, weights), { .key = NULL }
 };
 static const p2p_option lasso_options[] = { { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "weight of the 1-norm",
                                               offsetof(linear_param, l1) },
@@ -428,11 +495,12 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
                                           P2PI_WEIGHTS_OPTION(linear_param, weights),
                                           { .key = NULL } };
 
-#define MEMBER(id, name_, help_, source_, options_, accuracy_, loss_, regular_)                                      \
+#define MEMBER(id, name_, help_, source_, options_, accuracy_, loss_, regular_, more_)                               \
     static const model model_##id = { loss_, regular_ };                                                             \
     const p2pi_problem_vt p2pi_problem_##id = {                                                                      \
         .entry = { name_, help_, source_, options_, sizeof(linear_param) },                                          \
         .traits = P2PI_PROBLEM_DATA,                                                                                 \
+        .auxiliaries = 1 << P2PI_WEIGHTS | 1 << P2PI_OFFSETS | (more_),                                              \
         .state_size = sizeof(linear),                                                                                \
         .model = &model_##id,                                                                                        \
         .open = linear_open,                                                                                         \
@@ -449,19 +517,37 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
     }
 
 MEMBER(least_squares, "least-squares", "mean of (a'x - b)^2 / 2", "Legendre, 1805", plain_options, NULL,
-       &p2pi_loss_squares, REGULAR_NONE);
+       &p2pi_loss_squares, REGULAR_NONE, 0);
 MEMBER(ridge, "ridge", "least squares + lambda/2 |x|^2", "Hoerl, Kennard, Technometrics 1970", lambda_options, NULL,
-       &p2pi_loss_squares, REGULAR_L2);
+       &p2pi_loss_squares, REGULAR_L2, 0);
 MEMBER(lasso, "lasso", "least squares + lambda |x|_1", "Tibshirani, JRSS B 1996", lasso_options, NULL,
-       &p2pi_loss_squares, REGULAR_NONE);
+       &p2pi_loss_squares, REGULAR_NONE, 0);
 MEMBER(elastic_net, "elastic-net", "least squares + l1 |x|_1 + l2/2 |x|^2", "Zou, Hastie, JRSS B 2005",
-       elastic_net_options, NULL, &p2pi_loss_squares, REGULAR_L2);
+       elastic_net_options, NULL, &p2pi_loss_squares, REGULAR_L2, 0);
 MEMBER(huber, "huber", "Huber's robust regression + lambda/2 |x|^2", "Huber, Annals of Mathematical Statistics 1964",
-       huber_options, NULL, &p2pi_loss_huber, REGULAR_L2);
+       huber_options, NULL, &p2pi_loss_huber, REGULAR_L2, 0);
 MEMBER(logistic, "logistic", "logistic regression of two classes + lambda/2 |x|^2", "Cox, JRSS B 1958",
-       logistic_options, linear_accuracy, &p2pi_loss_logistic, REGULAR_L2);
+       logistic_options, linear_accuracy, &p2pi_loss_logistic, REGULAR_L2, 1 << P2PI_TRIALS);
 MEMBER(logistic_nc, "logistic-nc", "logistic regression + nonconvex lambda sum x^2/(1+x^2)",
        "Antoniadis, Gijbels, Nikolova, AISM 2011", nonconvex_options, linear_accuracy, &p2pi_loss_logistic,
-       REGULAR_NONCONVEX);
+       REGULAR_NONCONVEX, 0);
 MEMBER(svm, "svm", "support vector machine with a smoothed hinge + lambda/2 |x|^2",
-       "Shalev-Shwartz, Zhang, JMLR 2013", svm_options, linear_accuracy, &p2pi_loss_hinge, REGULAR_L2);
+       "Shalev-Shwartz, Zhang, JMLR 2013", svm_options, linear_accuracy, &p2pi_loss_hinge, REGULAR_L2, 0);
+
+/* Its curvature has no bound, so it has no constants. */
+static const model model_poisson = { &p2pi_loss_poisson, REGULAR_L2 };
+const p2pi_problem_vt p2pi_problem_poisson = {
+    .entry = { "poisson", "Poisson regression of counts + lambda/2 |x|^2", "Nelder, Wedderburn, JRSS A 1972",
+               poisson_options, sizeof(linear_param) },
+    .traits = P2PI_PROBLEM_DATA,
+    .auxiliaries = 1 << P2PI_WEIGHTS | 1 << P2PI_OFFSETS,
+    .state_size = sizeof(linear),
+    .model = &model_poisson,
+    .open = linear_open,
+    .describe = linear_describe,
+    .value = linear_value,
+    .grad = linear_grad,
+    .hvp = linear_hvp,
+    .hessian = linear_hessian,
+    .least_hessian = linear_least_hessian,
+};

@@ -54,6 +54,22 @@ quarter(double width)
     return 0.25;
 }
 
+/* The logistic loss of a fraction b of successes. */
+PASS(binomial_value, (u < 0 ? -b * u : (1 - b) * u) + log1p(exp(-fabs(u))))
+PASS(binomial_slope, u < 0 ? 1 / (1 + exp(-u)) - b : 1 - b - 1 / (1 + exp(u)))
+PASS(binomial_curve, bernoulli_variance(1 / (1 + exp(fabs(u)))))
+
+/* Half of the deviance of a count b. It is small near the optimum, so its sum keeps its digits. */
+static double
+half_deviance(double u, double b)
+{
+    return b > 0 ? b * (expm1(u - log(b)) - (u - log(b))) : exp(u);
+}
+
+PASS(poisson_value, half_deviance(u, b))
+PASS(poisson_slope, exp(u) - b)
+PASS(poisson_curve, exp(u))
+
 /* Hinge, its corner rounded off over the width. */
 static double
 hinge(double below, double width)
@@ -77,3 +93,5 @@ const p2pi_loss p2pi_loss_squares = { squares_value, squares_slope, squares_curv
 const p2pi_loss p2pi_loss_huber = { huber_value, huber_slope, huber_curve, one, 0, 0 };
 const p2pi_loss p2pi_loss_logistic = { logistic_value, logistic_slope, logistic_curve, quarter, 1, 0 };
 const p2pi_loss p2pi_loss_hinge = { hinge_value, hinge_slope, hinge_curve, hinge_curvature, 1, 0 };
+const p2pi_loss p2pi_loss_binomial = { binomial_value, binomial_slope, binomial_curve, quarter, 0, 0 };
+const p2pi_loss p2pi_loss_poisson = { poisson_value, poisson_slope, poisson_curve, NULL, 0, 0 };

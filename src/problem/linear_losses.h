@@ -16,11 +16,12 @@ typedef void p2pi_loss_pass(double width, size_t n, const double *u, const doubl
 
 typedef struct {
     p2pi_loss_pass *value, *slope, *curve;
-    double (*curvature)(double width); /* c: phi'' lies in [0, c] */
+    double (*curvature)(double width); /* c: phi'' lies in [0, c]. NULL: it has no bound */
     int two_classes;                   /* labels are taken as -1 and +1 */
     int quadratic;                     /* phi'' is constant: the Hessian gives the strong convexity */
 } p2pi_loss;
 
-extern const p2pi_loss p2pi_loss_squares, p2pi_loss_huber, p2pi_loss_logistic, p2pi_loss_hinge;
+extern const p2pi_loss p2pi_loss_squares, p2pi_loss_huber, p2pi_loss_logistic, p2pi_loss_hinge, p2pi_loss_binomial,
+    p2pi_loss_poisson;
 
 #endif

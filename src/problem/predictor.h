@@ -4,12 +4,21 @@
 
 #include <p2popt/model.h>
 
+/** What a regression predicts: its score, its exponential as a count or a relative risk, or its logistic function. */
+typedef enum {
+    P2PI_RESPONSE_SCORE,
+    P2PI_RESPONSE_COUNT,
+    P2PI_RESPONSE_RISK,
+    P2PI_RESPONSE_PROBABILITY
+} p2pi_response;
+
 /** All zeros are a predictor of the kind P2P_MODEL_NONE. */
 typedef struct {
     p2p_model_kind kind;
     size_t classes;                 /* 0: a regression */
     double first_label, label_step; /* the label of class c is first_label + c label_step */
     int logits;                     /* the logistic function or softmax turns the scores into probabilities */
+    p2pi_response response;
     size_t count;
     p2p_array *arrays; /* of doubles; see p2p_model_kind */
 } p2pi_predictor;

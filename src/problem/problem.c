@@ -5,6 +5,7 @@
 #include "base/option_value.h"
 #include "base/sized.h"
 #include "base/spec.h"
+#include "data/table/auxiliary_columns.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -113,7 +114,7 @@ open_built_in(p2p_problem *self)
     const int64_t *weights = option_named(self, "weights");
     p2p_status st;
 
-    if (self->data != NULL && self->data->schema.label.level_count > 0 && self->vt->accuracy == NULL)
+    if (self->data != NULL && self->data->schema.label.level_count > 0 && !p2pi_problem_has_classes(self->vt))
         return p2p_fail(
             P2P_EINVAL,
             "the labels are text, such as \"%.40s\": expected numbers; csv:label=COLUMN:FILE selects another column",
@@ -136,6 +137,26 @@ open_built_in(p2p_problem *self)
     return st;
 }
 
+/* No option of the data may stay without an effect. */
+static p2p_status
+check_data_options(const p2p_problem *self)
+{
+    static const char *const takers[] = { [P2PI_WEIGHTS] = "a linear model, such as logistic",
+                                          [P2PI_OFFSETS] = "a linear model, such as poisson",
+                                          [P2PI_TRIALS] = "logistic",
+                                          [P2PI_TIMES] = "cox" };
+
+    for (size_t kind = 0; self->data != NULL && kind < P2PI_AUXILIARIES; kind++)
+        if (self->data->auxiliary[kind] != NULL && !(self->vt->auxiliaries >> kind & 1))
+            return p2p_fail(P2P_EINVAL, "takes no data option %s%s: expected %s", p2pi_auxiliary_key(kind),
+                            kind == P2PI_OFFSETS ? " or exposure" : "", takers[kind]);
+    if (self->data != NULL && self->data->whole->references != NULL && !p2pi_problem_is_plain(self))
+        return p2p_fail(
+            P2P_EINVAL,
+            "keeps all levels, so the data option reference does nothing: expected a regression without a penalty");
+    return P2P_OK;
+}
+
 p2p_status
 p2p_problem_new(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type, size_t node, size_t nodes,
                 uint64_t seed)
@@ -151,7 +172,8 @@ p2p_problem_new(p2p_problem **out, const char *spec, const p2p_data *data, p2p_d
         return p2pi_fail_memory("problem", sizeof *self);
     *self = (p2p_problem){ .type = type, .data = data, .node = node, .nodes = nodes, .seed = seed, .weight = 1 };
     if ((st = p2pi_arena_new(&self->arena)) == P2P_OK && (st = parse(self, spec)) == P2P_OK &&
-        (st = complete_options(self)) == P2P_OK && (st = open_built_in(self)) != P2P_OK)
+        (st = complete_options(self)) == P2P_OK &&
+        ((st = open_built_in(self)) != P2P_OK || (st = check_data_options(self)) != P2P_OK))
         p2pi_fail_context(st, "problem \"%s\"", self->vt->entry.name);
     if (st != P2P_OK || (st = make_scratch(self)) != P2P_OK)
         p2p_problem_destroy(&self);

@@ -14,7 +14,8 @@ enum {
     P2PI_PROBLEM_DATA = 1,   /* needs a data set; the others draw their own */
     P2PI_PROBLEM_VALUES = 2, /* takes a data set if there is one, as values instead of samples */
     P2PI_PROBLEM_APART = 4,  /* start is the node's own, for methods that average it; the others begin at 0 */
-    P2PI_PROBLEM_WHOLE = 8   /* depends on the rows of the whole set: not for nodes with data of their own */
+    P2PI_PROBLEM_WHOLE = 8,  /* depends on the rows of the whole set: not for nodes with data of their own */
+    P2PI_PROBLEM_EVENTS = 16 /* its labels are two classes, although it is no classifier */
 };
 
 /**
@@ -26,8 +27,9 @@ enum {
 typedef struct {
     p2p_entry entry;
     unsigned traits;
-    size_t state_size; /* of the instance's own part; starts with the parameter struct (entry.param_size) */
-    const void *model; /* whatever the members of one file share: a row of their table */
+    unsigned auxiliaries; /* a bit for each kind of number that it takes from the rows (data/records.h) */
+    size_t state_size;    /* of the instance's own part; starts with the parameter struct (entry.param_size) */
+    const void *model;    /* whatever the members of one file share: a row of their table */
     /** Parameters are parsed, data is set: check both, set layers (p2pi_problem_layer), fill the own part. */
     p2p_status (*open)(p2p_problem *self);
     /** f_i over the m samples idx (NULL: all m), its gradient; regularisers once. g is overwritten. */
@@ -83,6 +85,13 @@ struct p2p_problem {
     uint32_t epoch_node, epoch;
     int have_epoch;
 };
+
+/** Returns 1 if the labels of the problem are classes. */
+static inline int
+p2pi_problem_has_classes(const p2pi_problem_vt *vt)
+{
+    return vt->accuracy != NULL || (vt->traits & P2PI_PROBLEM_EVENTS);
+}
 
 /** Whether the problem has the trait P2PI_PROBLEM_APART. */
 int p2pi_problem_starts_apart(const p2p_problem *self);

@@ -153,10 +153,9 @@ replace_functions(p2pi_problem_vt *vt)
 /* ---- the choice of the levels */
 
 static size_t
-reference_of(const p2p_column *column)
+reference_of(const p2p_data *data, const p2p_column *column)
 {
-    (void)column;
-    return 0;
+    return data->whole->references != NULL ? data->whole->references[column - data->schema.columns] : 0;
 }
 
 /* Without an intercept, the first text column keeps all levels, as in R. The baseline hazard is an intercept. */
@@ -169,7 +168,7 @@ choose_entries(const p2p_problem *self, references *r)
 
     for (const p2p_column *c = schema->columns; c < schema->columns + schema->column_count; c++) {
         if (c->level_count > 0 && has_constant)
-            r->entries[r->count++] = feature + reference_of(c);
+            r->entries[r->count++] = feature + reference_of(self->data, c);
         has_constant |= c->level_count > 0;
         feature += c->level_count > 0 ? c->level_count : 1;
     }

@@ -89,6 +89,64 @@ find(const p2pi_grid *grid, const char *option, p2pi_span word, size_t *column)
                     best.text);
 }
 
+/* A prediction needs only the offsets. */
+static p2p_status
+find_auxiliary(chooser *self, int predicts)
+{
+    p2pi_span list, word;
+    char option[16];
+    size_t k;
+
+    for (size_t i = 0; i < P2PI_AUXILIARY_OPTIONS; i++) {
+        list = p2pi_span_of(p2pi_auxiliary_column(self->param, i));
+        if (!p2pi_next_word(&list, &word))
+            continue;
+        snprintf(option, sizeof option, "%s=", p2pi_auxiliary_key(i));
+        if (find(self->grid, option, list.len == 0 ? word : p2pi_span_of(p2pi_auxiliary_column(self->param, i)),
+                 &k) != P2P_OK)
+            return P2P_EINVAL;
+        self->unused[k] = 1;
+        if (!predicts || p2pi_auxiliary_kind(i) == P2PI_OFFSETS) {
+            self->roles->auxiliary[i] = k;
+            self->roles->types[k] = P2PI_NUMBERS;
+            self->roles->has_auxiliary = 1;
+        }
+    }
+    return P2P_OK;
+}
+
+/* The column of the sites stays a feature if the option site asks for their effects. */
+static p2p_status
+keep_listed(chooser *self)
+{
+    p2pi_span list = p2pi_span_of(self->param->use.s), word;
+    unsigned char *listed = p2pi_arena_take(self->grid->arena, self->grid->width);
+    size_t k;
+
+    if (listed == NULL)
+        return P2P_ENOMEM;
+    if (self->label == P2PI_NO_COLUMN && (list.len > 0 || self->param->site.s[0] != '\0'))
+        return p2p_fail(P2P_EINVAL,
+                        "%s: the option %s needs the name or the number of the label: expected label=COLUMN",
+                        self->grid->input->path, list.len > 0 ? "use" : "site");
+    while (p2pi_next_word(&list, &word)) {
+        if (find(self->grid, "use=", word, &k) != P2P_OK)
+            return P2P_EINVAL;
+        if (self->unused[k] || k == self->label)
+            return p2p_fail(P2P_EINVAL, "%s: use=%.*s: another option has this column: expected a feature",
+                            self->grid->input->path, (int)word.len, word.at);
+        listed[k] = 1;
+    }
+    for (k = 0; self->param->use.s[0] != '\0' && k < self->grid->width; k++)
+        self->unused[k] = !listed[k] && k != self->label;
+    if (self->param->site.s[0] != '\0') {
+        k = strcmp(self->param->site.s, "auto") == 0 ? self->roles->site : self->grid->width - 1;
+        self->unused[k] = 0;
+        self->roles->types[k] = P2PI_CATEGORIES;
+    }
+    return P2P_OK;
+}
+
 static p2p_status
 follow_options(chooser *self, const char *site)
 {
@@ -130,9 +188,10 @@ find_label(chooser *self)
         p2pi_next_word(&list, &name);
     st = find(self->grid, "label=", name, &self->label);
     if (st == P2P_OK && self->unused[self->label])
-        return p2p_fail(P2P_EINVAL,
-                        "%s: label=%s: skip, index or the shard rule leaves this column out: expected another column",
-                        self->grid->input->path, self->param->label.s);
+        return p2p_fail(
+            P2P_EINVAL,
+            "%s: label=%s: another option or the shard rule leaves this column out: expected another column",
+            self->grid->input->path, self->param->label.s);
     return st;
 }
 
@@ -247,6 +306,8 @@ begin(chooser *self, p2pi_roles *out, const p2pi_grid *grid, size_t columns)
 {
     *self = (chooser){ out, grid, &grid->input->param, .label = P2PI_NO_COLUMN };
     *out = (p2pi_roles){ .site = P2PI_NO_COLUMN };
+    for (size_t i = 0; i < P2PI_AUXILIARY_OPTIONS; i++)
+        out->auxiliary[i] = P2PI_NO_COLUMN;
     out->used = p2pi_arena_array(grid->arena, columns + 1, sizeof *out->used);
     out->types = p2pi_arena_array(grid->arena, grid->width, sizeof *out->types);
     self->unused = p2pi_arena_take(grid->arena, grid->width);
@@ -261,7 +322,7 @@ choose(chooser *self, const p2pi_format *format, const char *site, size_t featur
     p2p_status st = format->read_cells(self->grid, sample_row, self);
 
     if ((st != P2P_OK && st != P2PI_ENOUGH) || (st = follow_options(self, site)) != P2P_OK ||
-        (st = find_label(self)) != P2P_OK)
+        (st = find_label(self)) != P2P_OK || (st = keep_listed(self)) != P2P_OK)
         return st;
     leave_out_unnamed(self);
     if (count_in_use(self) >= 2 && count_in_use(self) != features)
@@ -284,7 +345,8 @@ p2pi_roles_choose(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *g
                         "%s: one column: expected a label and at least one feature, with commas, semicolons, tabs or "
                         "blanks between them, and no title or comment above the header",
                         grid->input->path);
-    if ((st = begin(&self, out, grid, grid->width)) != P2P_OK || (st = choose(&self, format, site, 0)) != P2P_OK)
+    if ((st = begin(&self, out, grid, grid->width)) != P2P_OK || (st = find_auxiliary(&self, 0)) != P2P_OK ||
+        (st = choose(&self, format, site, 0)) != P2P_OK)
         return st;
     if (count_in_use(&self) < 2)
         return p2p_fail(P2P_EINVAL, "%s: %zu of %zu columns are left out: expected a label and at least one feature",
@@ -307,8 +369,9 @@ match_names(chooser *self, const p2p_schema *schema)
         const size_t k = self->roles->used[self->roles->count++] = find_name(grid, name);
 
         if (k == P2PI_NO_COLUMN)
-            return p2p_fail(P2P_EINVAL, "%s: no column \"%s\": expected all %zu columns of the model",
-                            grid->input->path, name.at, schema->column_count);
+            return p2p_fail(P2P_EINVAL, "%s: no column \"%s\": expected all %zu columns of the model%s",
+                            grid->input->path, name.at, schema->column_count,
+                            p2pi_span_is(name, "site") ? "; csv:site=NAME:FILE adds this one" : "");
     }
     return P2P_OK;
 }
@@ -364,6 +427,8 @@ p2pi_roles_match(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *gr
     chooser self;
     p2p_status st = begin(&self, out, grid, named ? count : grid->width);
 
+    if (st == P2P_OK)
+        st = find_auxiliary(&self, 1);
     if (st == P2P_OK && schema->features == 0)
         st = match_label(&self, schema);
     else if (st == P2P_OK)

@@ -2,7 +2,7 @@
 #ifndef P2PI_COLUMN_ROLES_H
 #define P2PI_COLUMN_ROLES_H
 
-#include "data/formats/data_format.h"
+#include "data/table/auxiliary_columns.h"
 
 #include <p2popt/schema.h>
 
@@ -14,8 +14,10 @@ typedef enum { P2PI_UNTYPED, P2PI_NUMBERS, P2PI_WORDS, P2PI_CATEGORIES /* words 
 /** Columns are counted from 0. The arrays are in the arena of the grid. */
 typedef struct {
     size_t count;
-    size_t *used;            /* the label, then the features. Only a table for a schema may lack the label */
-    size_t site;             /* or P2PI_NO_COLUMN */
+    size_t *used; /* the label, then the features. Only a table for a schema may lack the label */
+    size_t site;  /* or P2PI_NO_COLUMN */
+    size_t auxiliary[P2PI_AUXILIARY_OPTIONS]; /* or P2PI_NO_COLUMN. A table for a schema has only its offsets */
+    int has_auxiliary;
     p2pi_column_type *types; /* of all columns of the grid */
 } p2pi_roles;
 

@@ -70,7 +70,7 @@ p2pi_survey_open(p2pi_survey *self, const p2pi_origin *origin, const char *site)
     if ((self->columns = p2pi_arena_array(table->grid.arena, table->roles.count, sizeof *self->columns)) == NULL)
         return P2P_ENOMEM;
     p2pi_pass_begin(origin->input.path, 1);
-    st = origin->format->read_cells(&table->grid, add_row, self);
+    st = table->format->read_cells(&table->grid, add_row, self);
     p2pi_pass_end();
     return st;
 }

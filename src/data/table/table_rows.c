@@ -3,6 +3,7 @@
 #include "base/fail.h"
 #include "base/token.h"
 #include "data/table/cells.h"
+#include "data/table/site_column.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -124,7 +125,7 @@ read_cell(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
 
 /* ---- rows */
 
-/* This test comes first, because a dropped row must add no level. A label and a site are never replaced by a mean. */
+/* This test comes first, because a dropped row must add no level. Only features are replaced by a mean. */
 static int
 is_dropped(const p2pi_table *self, const p2pi_cells *row)
 {
@@ -134,6 +135,9 @@ is_dropped(const p2pi_table *self, const p2pi_cells *row)
         return 0;
     for (size_t i = 0; i < (self->missing == P2P_MISSING_DROP ? roles->count : 1); i++)
         if (p2pi_table_is_missing(self, row, roles->used[i]))
+            return 1;
+    for (size_t i = 0; roles->has_auxiliary && i < P2PI_AUXILIARY_OPTIONS; i++)
+        if (roles->auxiliary[i] != P2PI_NO_COLUMN && p2pi_table_is_missing(self, row, roles->auxiliary[i]))
             return 1;
     return roles->site != P2PI_NO_COLUMN && p2pi_table_is_missing(self, row, roles->site);
 }
@@ -181,12 +185,39 @@ classify_points(p2pi_table *self, const p2pi_cells *row)
 }
 
 static p2p_status
+read_auxiliary(p2pi_table *self, const p2pi_cells *row, double numbers[P2PI_AUXILIARIES])
+{
+    for (size_t i = 0; i < P2PI_AUXILIARY_OPTIONS; i++) {
+        const size_t k = self->roles.auxiliary[i];
+        double value;
+        p2p_status st;
+
+        if (k != P2PI_NO_COLUMN && ((st = read_cell(self, row, k, &value)) != P2P_OK ||
+                                    (st = p2pi_auxiliary_take(i, value, self->values[0], numbers)) != P2P_OK))
+            return at_cell(self, k, st);
+    }
+    return P2P_OK;
+}
+
+/* A level counts its rows, so a column that is also a feature is not read again. */
+static p2p_status
+read_site(p2pi_table *self, const p2pi_cells *row, double *site)
+{
+    for (size_t i = 1; i < self->roles.count; i++)
+        if (self->roles.used[i] == self->roles.site) {
+            *site = self->values[i];
+            return P2P_OK;
+        }
+    return read_value(self, row, self->roles.site, site);
+}
+
+static p2p_status
 read_row(void *user, const p2pi_cells *row)
 {
     const table_pass *pass = user;
     p2pi_table *self = pass->table;
     const p2pi_roles *roles = &self->roles;
-    double *values = self->values, site = 0;
+    double *values = self->values, site = 0, auxiliary[P2PI_AUXILIARIES] = { 0 };
     p2p_status st;
 
     self->counts.rows++;
@@ -199,11 +230,14 @@ read_row(void *user, const p2pi_cells *row)
         if (!read_usual(self, row->texts[roles->used[i]], roles->used[i], &values[i]) &&
             (st = read_value(self, row, roles->used[i], &values[i])) != P2P_OK)
             return st;
-    if (roles->site != P2PI_NO_COLUMN && (st = read_value(self, row, roles->site, &site)) != P2P_OK)
+    if (roles->site != P2PI_NO_COLUMN && (st = read_site(self, row, &site)) != P2P_OK)
+        return st;
+    if (roles->has_auxiliary && (st = read_auxiliary(self, row, auxiliary)) != P2P_OK)
         return st;
     if (self->grid.delimiter == ';' && self->counts.point > 0 && self->grid.input->param.decimal == P2PI_GUESSED)
         classify_points(self, row);
-    return pass->visit(pass->user, &(p2pi_record){ values[0], roles->count - 1, NULL, values + 1, (uint32_t)site });
+    return pass->visit(pass->user, &(p2pi_record){ values[0], roles->count - 1, NULL, values + 1, (uint32_t)site,
+                                                   roles->has_auxiliary ? auxiliary : NULL });
 }
 
 p2p_status
@@ -264,6 +298,21 @@ clean_names(p2pi_table *self)
     return st == P2P_OK ? p2pi_arena_status(grid->arena) : st;
 }
 
+/* With the shard rule `column`, the table has its sites already. A site with its own file replaces auto by its name. */
+static p2p_status
+add_site_column(p2pi_table *self, const char *site)
+{
+    const char *name = self->grid.input->param.site.s;
+
+    if (strcmp(name, "auto") != 0)
+        return name[0] != '\0' ? p2pi_site_column_add(&self->format, &self->grid, name) : P2P_OK;
+    return site[0] != '\0'
+               ? P2P_OK
+               : p2p_fail(P2P_EINVAL,
+                          "%s: site=auto: expected the shard rule own or column:NAME, or the name of a site",
+                          self->grid.input->path);
+}
+
 p2p_status
 p2pi_table_open(p2pi_table *self, const p2pi_format *format, const p2pi_input *input, const char *site,
                 const p2p_schema *schema, p2pi_guesses *guesses)
@@ -275,10 +324,10 @@ p2pi_table_open(p2pi_table *self, const p2pi_format *format, const p2pi_input *i
     self->missing =
         schema != NULL && schema->missing != P2P_MISSING_ERROR ? schema->missing : (p2p_missing)input->param.missing;
     if ((st = p2pi_arena_new(&grid->arena)) != P2P_OK || (st = format->open(grid)) != P2P_OK ||
-        (st = clean_names(self)) != P2P_OK)
+        (st = clean_names(self)) != P2P_OK || (st = add_site_column(self, site)) != P2P_OK)
         return st;
-    st = schema != NULL ? p2pi_roles_match(&self->roles, format, grid, schema)
-                        : p2pi_roles_choose(&self->roles, format, grid, site);
+    st = schema != NULL ? p2pi_roles_match(&self->roles, self->format, grid, schema)
+                        : p2pi_roles_choose(&self->roles, self->format, grid, site);
     if (st != P2P_OK)
         return st;
     self->levels = p2pi_arena_array(grid->arena, grid->width, sizeof *self->levels);

@@ -119,6 +119,8 @@ read_data(p2pi_machine *self, const char *allow_rare)
     const p2pi_description *v = node->values;
     const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
     const p2pi_problem_vt *problem = p2pi_problem_named(v->problem.s);
+    const char *name = p2p_swarm_node_name(node->swarm, node->rank);
+    char number[32];
     p2pi_shard_rule rule;
     p2p_status st = p2pi_partition_check(shard.rule, &rule);
 
@@ -130,9 +132,10 @@ read_data(p2pi_machine *self, const char *allow_rare)
     if (!rule.own || problem == NULL ||
         (problem->traits & (P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE)) != P2PI_PROBLEM_DATA)
         return p2pi_data_read(&self->given.data, &self->given.held_out, v->data.s, &shard);
-    if ((st = p2pi_site_scan(&self->given.scan, v->data.s, &rule)) != P2P_OK)
+    snprintf(number, sizeof number, "node %u", node->rank);
+    if ((st = p2pi_site_scan(&self->given.scan, v->data.s, &rule, name != NULL ? name : number)) != P2P_OK)
         return st == P2P_EPARSE ? find_empty_column(self, st) : st;
-    if (problem->accuracy == NULL) /* the labels of a regression must not leave the site */
+    if (!p2pi_problem_has_classes(problem)) /* the labels of a regression must not leave the site */
         p2pi_profile_forget_classes(&self->given.scan->profile);
     return find_rare_level(self, allow_rare);
 }

@@ -65,6 +65,13 @@ p2pi_rows_digest_of(const p2p_data *data)
     add_column(&hash, &schema->label);
     add_bytes(&hash, schema->classes, schema->class_count * sizeof *schema->classes);
     add_bytes(&hash, data->labels, data->rows.rows * sizeof *data->labels);
+    for (size_t kind = 0; kind < P2PI_AUXILIARIES; kind++)
+        if (data->auxiliary[kind] != NULL) {
+            add_count(&hash, kind);
+            add_bytes(&hash, data->auxiliary[kind], data->rows.rows * sizeof(double));
+        }
+    if (data->whole->references != NULL)
+        add_bytes(&hash, data->whole->references, schema->column_count * sizeof *data->whole->references);
     for (size_t j = 0; j < data->rows.rows; j++)
         add_row(&hash, &data->rows, j);
     crypto_generichash_final(&hash, digest.bytes, sizeof digest.bytes);

@@ -1,0 +1,83 @@
+#!/bin/sh
+# Offsets, weights, trials, times, reference levels and site effects, against the fits of R in models/.
+. "$SRCDIR/tests/swarm_lib.sh"
+fits=$SRCDIR/tests/swarm/models
+cp "$fits/trial.csv" . && head -n 4 trial.csv >new.csv
+features=use=year/dose/ward
+
+# agrees FIT FOLDER [ROWS]: the terms, their errors, the AIC and three predictions, to a relative 1e-9.
+agrees() {
+    {
+        awk -F, 'NR > 1 && !$NF { gsub(/[()]/, "", $1); print $1, $2, $3 }' "$2/coefficients.csv" &&
+            sed -n 's/.*"aic": \(.*\),/aic \1 0/p' "$2/model.json" &&
+            "$P2POPT" predict --model "$2" "${3:-new.csv}" | awk -F, 'NR > 1 { print "row" NR - 1, $NF, 0 }'
+    } >got && is "$(wc -l <got)" "$(wc -l <"$fits/$1.txt")" lines &&
+        paste -d ' ' got "$fits/$1.txt" |
+        awk '$1 != $4 || ($2 - $5) ^ 2 > 1e-18 * $5 ^ 2 || ($3 - $6) ^ 2 > 1e-18 * $6 ^ 2 { print; exit 1 }'
+}
+# fits FIT LABEL OPTIONS: the short form chooses the model, and the centres are the nodes.
+fits() {
+    "$P2POPT" run "csv:$features,$3:trial.csv" --label "$2" --shard column:centre --transport sim --output "$1" &&
+        agrees "$1" "$1" "${4-}"
+}
+check "linear regression with weights and an offset" fits linear level weight=w,offset=shift
+check "Poisson regression with weights and an exposure" fits poisson cases weight=w,exposure=years
+check "successes out of trials" fits trials hits weight=w,trials=tries
+check "Cox regression with tied times" fits cox status time=months
+check "Cox regression with weights" fits weighted-cox status time=months,weight=w
+
+# at_sites FOLDER LABEL OPTIONS [OPTIONS OF HOF]: three processes, each with its own rows. Returns the status of hof.
+at_sites() {
+    mkdir "$work/$1" && cd "$work/$1" || return 1
+    for site in bonn hof ulm; do
+        mkdir $site && grep "^centre\|^$site" ../trial.csv >$site/mine.csv && "$P2POPT" keygen $site/key.cert >/dev/null || return 1
+    done
+    (cd bonn && "$P2POPT" init "csv:$features,$3:mine.csv" --label "$2" --connect-timeout 20 --output .. \
+        --site bonn=key.cert --site hof=../hof/key.cert --site ulm=../ulm/key.cert) &&
+        sed -i "s|tcp://127.0.0.1:|ipc://$PWD/|" swarm.yaml && for site in bonn hof ulm; do cp swarm.yaml $site; done &&
+        sed -i "s|$3|${4:-$3}|" hof/swarm.yaml || return 1
+    for site in bonn ulm hof; do
+        (cd $site && exec "$P2POPT" node --swarm swarm.yaml --certificate key.cert --output . >out 2>log) &
+        started="$started $!" last=$!
+    done
+    ends $last 120
+    cd "$work" && return "$status"
+}
+site_effects() {
+    at_sites effects ill site=auto,reference=ward=C/site=hof || { cat effects/hof/log; return 1; }
+    ! grep warning effects/hof/log && agrees sites effects/hof csv:site=bonn:new.csv &&
+        ! "$P2POPT" predict --model effects/hof new.csv 2>err && said err "csv:site=NAME:FILE adds this one"
+}
+check "sites with their own tables get site effects and chosen reference levels" site_effects
+strata() { at_sites strata status time=months && agrees cox strata/hof || { cat strata/hof/log; return 1; }; }
+check "each site is a stratum" strata
+other_options() {
+    ! at_sites other level weight=w weight=tries && said other/hof/log "differ in the data option weight"
+}
+check "sites refuse different weights" other_options
+
+one_file() {
+    "$P2POPT" run "csv:$features,site=auto,reference=ward=C/centre=hof:trial.csv" --label ill --shard column:centre \
+        --transport sim --output one && sed -n 's/^centre=\(bonn,-0.22962921\).*/\1/p' one/coefficients.csv | grep .
+}
+check "the column of the shard rule gives site effects" one_file
+
+# refuses OPTIONS LABEL TEXT [OPTION]...
+refuses() {
+    cd "$work" && options=$1 label=$2 text=$3
+    shift 3
+    ! "$P2POPT" run "csv:$options:trial.csv" --label "$label" --transport sim --output refused --force "$@" 2>err &&
+        said err "$text"
+}
+check "shards that are no sites are no strata" refuses $features,time=months status "these shards are no sites"
+check "a negative weight" refuses $features,weight=shift ill "expected at least 0"
+check "more successes than trials" refuses $features,trials=w hits "expected integers, from 0 to the trials"
+check "a negative count" refuses $features level "expected counts" --problem poisson
+check "an unknown level" refuses $features,reference=ward=D ill "expected one of A, B, C"
+check "a reference level with a penalty" refuses $features,reference=ward=B ill "reference does nothing" \
+    --problem logistic:lambda=1
+check "a time without Cox" refuses $features,time=months ill "takes no data option time" --problem logistic
+check "a label among the features" refuses use=year/ill ill "use=ill: another option has this column"
+check "site effects without sites" refuses $features,site=auto ill "expected the shard rule own or column:NAME"
+
+plan
