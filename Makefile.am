@@ -85,6 +85,8 @@ include src/swarm/local.mk
 include src/launch/local.mk
 include src/meeting/local.mk
 include src/choose/local.mk
+include src/privacy/local.mk
+include src/validation/local.mk
 include src/node/local.mk
 include src/search/local.mk
 include src/sim/local.mk

@@ -20,6 +20,7 @@ p2poptinclude_HEADERS += \
 	include/p2popt/objective.h \
 	include/p2popt/option.h \
 	include/p2popt/pace.h \
+	include/p2popt/privacy.h \
 	include/p2popt/problem.h \
 	include/p2popt/random.h \
 	include/p2popt/reading.h \
@@ -32,5 +33,6 @@ p2poptinclude_HEADERS += \
 	include/p2popt/table.h \
 	include/p2popt/topology.h \
 	include/p2popt/units.h \
+	include/p2popt/validation.h \
 	include/p2popt/vector.h \
 	include/p2popt/version.h

@@ -15,6 +15,7 @@
 #include <p2popt/kernels.h>
 #include <p2popt/launch.h>
 #include <p2popt/meeting.h>
+#include <p2popt/masks.h>
 #include <p2popt/method.h>
 #include <p2popt/model.h>
 #include <p2popt/monitor.h>
@@ -22,6 +23,7 @@
 #include <p2popt/objective.h>
 #include <p2popt/option.h>
 #include <p2popt/pace.h>
+#include <p2popt/privacy.h>
 #include <p2popt/problem.h>
 #include <p2popt/random.h>
 #include <p2popt/reading.h>
@@ -34,6 +36,7 @@
 #include <p2popt/table.h>
 #include <p2popt/topology.h>
 #include <p2popt/units.h>
+#include <p2popt/validation.h>
 #include <p2popt/vector.h>
 #include <p2popt/version.h>
 

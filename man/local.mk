@@ -27,6 +27,7 @@ dist_man_MANS += \
 	%D%/p2popt-own-method.7 \
 	%D%/p2popt-plot.1 \
 	%D%/p2popt-predict.1 \
+	%D%/p2popt-privacy.7 \
 	%D%/p2popt-probe.1 \
 	%D%/p2popt-problems.7 \
 	%D%/p2popt-numpy.7 \

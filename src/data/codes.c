@@ -13,7 +13,7 @@ p2pi_codes_add(p2pi_codes *self, double value)
         k++;
     if (k < self->count)
         self->of[k].rows++;
-    else if (k == P2PI_CODES_MAX || value != floor(value) || fabs(value) > INT32_MAX)
+    else if (k == P2PI_CODES_MAX)
         self->count = P2PI_CODES_MAX + 1;
     else {
         self->of[k].value = value;
@@ -22,10 +22,19 @@ p2pi_codes_add(p2pi_codes *self, double value)
     }
 }
 
+static int
+are_integers(const p2pi_codes *self)
+{
+    for (size_t k = 0; k < self->count; k++)
+        if (self->of[k].value != floor(self->of[k].value) || fabs(self->of[k].value) > INT32_MAX)
+            return 0;
+    return 1;
+}
+
 p2p_status
 p2pi_codes_tally(const p2pi_codes *self, p2pi_column_profile *column, p2pi_arena *arena)
 {
-    if (self->count == 0 || self->count > P2PI_CODES_MAX)
+    if (self->count == 0 || self->count > P2PI_CODES_MAX || !are_integers(self))
         return P2P_OK;
     if ((column->tallies = p2pi_arena_array(arena, self->count, sizeof *column->tallies)) == NULL)
         return P2P_ENOMEM;

@@ -7,7 +7,9 @@
 #include "data/feature_map.h"
 #include "data/passes.h"
 #include "data/reference_levels.h"
+#include "data/row_groups.h"
 #include "data/schemas.h"
+#include "data/split.h"
 
 #include <string.h>
 
@@ -184,7 +186,7 @@ p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, c
     if (st != P2P_OK)
         return st;
     (*out)->profile.held_out = p2pi_partition_held_out(rule->validation, (*out)->rows);
-    if ((st = check_site(*out, rule)) != P2P_OK) {
+    if ((st = check_site(*out, rule)) != P2P_OK || (st = p2pi_row_groups_hold_out(*out, rule)) != P2P_OK) {
         p2pi_fail_context(st, "%s", (*out)->origin.input.path);
         p2pi_scan_destroy(out);
     } else if (rule->features > 0 && !p2pi_scan_is_table(*out))
@@ -194,15 +196,28 @@ p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, c
 
 /* Replace all rows of a site by its rows for training. */
 static p2p_status
-hold_out(p2p_data **rows, p2p_data **held_out, const char *rule)
+hold_out(p2p_data **rows, p2p_data **held_out, const uint8_t *groups)
 {
     p2p_data *all = *rows;
-    p2p_status st = p2p_data_split(all, rule, 1, rows);
+    p2p_status st = p2pi_data_select(rows, all, groups, P2PI_HELD_OUT, 1);
 
     if (st == P2P_OK)
-        st = p2p_data_validation(all, rule, 1, held_out);
+        st = p2pi_data_select(held_out, all, groups, P2PI_HELD_OUT, 0);
     p2p_data_destroy(&all);
     return st;
+}
+
+static p2p_status
+keep_folds(p2p_data *rows, const p2pi_scan *scan)
+{
+    uint8_t *folds = p2pi_arena_take(rows->arena, rows->rows.rows);
+
+    if ((rows->folds = folds) == NULL)
+        return P2P_ENOMEM;
+    for (size_t j = 0; j < scan->rows; j++)
+        if (scan->groups[j] != P2PI_HELD_OUT)
+            *folds++ = scan->groups[j];
+    return P2P_OK;
 }
 
 p2p_status
@@ -213,7 +228,9 @@ p2pi_site_read(p2p_data **out, p2p_data **held_out, p2pi_scan *scan, const p2pi_
 
     *held_out = NULL;
     if (st == P2P_OK && scan->profile.held_out > 0)
-        st = hold_out(out, held_out, rule->spec);
+        st = hold_out(out, held_out, scan->groups);
+    if (st == P2P_OK && rule->folds > 0 && scan->groups != NULL)
+        st = keep_folds(*out, scan);
     if (st == P2P_OK) {
         (*out)->own = 1;
         (*out)->total = rule->rows > 0 ? rule->rows : (size_t)(pooled->rows - pooled->held_out);

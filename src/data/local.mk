@@ -1,4 +1,5 @@
 libcore_la_SOURCES += \
+	%D%/categories.c %D%/categories.h \
 	%D%/classes.c %D%/classes.h \
 	%D%/codes.c %D%/codes.h \
 	%D%/confirmed_profile.c %D%/confirmed_profile.h \
@@ -20,10 +21,11 @@ libcore_la_SOURCES += \
 	%D%/rare_levels.c %D%/rare_levels.h \
 	%D%/records.h \
 	%D%/reference_levels.c %D%/reference_levels.h \
+	%D%/row_groups.c %D%/row_groups.h \
 	%D%/scan.c %D%/scan.h \
 	%D%/schemas.c %D%/schemas.h \
 	%D%/site_comparison.c %D%/site_comparison.h \
-	%D%/split.c \
+	%D%/split.c %D%/split.h \
 	%D%/formats/csv.c \
 	%D%/formats/csv_fields.c %D%/formats/csv_fields.h \
 	%D%/formats/csv_header.c %D%/formats/csv_header.h \

@@ -19,7 +19,7 @@ typedef struct {
     double alpha;
     int64_t seed;
     p2p_count validation;
-    int64_t rows, features;
+    int64_t rows, features, folds;
     p2p_text name;
 } partition_param;
 
@@ -336,6 +336,8 @@ static const p2p_option own_options[] = {
       offsetof(partition_param, rows) },
     { "features", P2P_OPT_INT, "0", "0", "4294967295", "features at every node; 0: as many as its file has",
       offsetof(partition_param, features) },
+    { "folds", P2P_OPT_INT, "0", "0", "20", "folds of a cross-validation that chooses lambda; 0: none",
+      offsetof(partition_param, folds) },
     { "seed", P2P_OPT_INT, "1", "0", NULL, "seed of the rows for validation", offsetof(partition_param, seed) },
     VALIDATION,
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
@@ -396,12 +398,15 @@ p2pi_partition_check(const char *rule, p2pi_shard_rule *out)
     size_t index;
     p2p_status st = parse(rule, &index, &param);
 
+    if (st == P2P_OK && rules[index].partition == own && param.folds == 1)
+        return p2p_fail(P2P_EINVAL, "shard rule \"own\": folds=1: expected 2 to 20, or 0");
     if (st == P2P_OK)
         *out = (p2pi_shard_rule){ rules[index].partition == own,
                                   (size_t)param.rows,
                                   (size_t)param.features,
                                   param.name,
                                   param.validation,
+                                  (size_t)param.folds,
                                   rule };
     return st;
 }

@@ -22,6 +22,7 @@ typedef struct {
     size_t features; /* own: 0: not given */
     p2p_text column; /* of the rule `column`; else "" */
     p2p_count validation;
+    size_t folds;     /* of a cross-validation; 0: none */
     const char *spec; /* borrowed from the caller of p2pi_partition_check */
 } p2pi_shard_rule;
 

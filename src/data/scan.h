@@ -21,6 +21,7 @@ typedef struct {
     double *labels;   /* as in the records */
     uint32_t *counts; /* entries */
     uint32_t *sites;  /* index into site_names; NULL: the shard rule has no column */
+    uint8_t *groups;  /* of the file of one site (row_groups.h); NULL: all rows are in group 0 */
     size_t label_capacity, count_capacity, site_capacity;
 
     size_t site_count;

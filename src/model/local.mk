@@ -7,5 +7,6 @@ libcore_la_SOURCES += \
 	%D%/model_point.c %D%/model_point.h \
 	%D%/model_rows.c \
 	%D%/model_scores.c %D%/model_scores.h \
+	%D%/model_validation.c %D%/model_validation.h \
 	%D%/prediction.c \
 	%D%/table_choice.c

@@ -1,10 +1,12 @@
 /* Functions of a node that callbacks and other threads may call while it runs. */
 #include "base/host.h"
+#include "data/dataset.h"
 #include "node/protocol/verdict.h"
 #include "node/stepping.h"
 #include "swarm/description.h"
 
 #include <p2popt/statistics.h>
+#include <p2popt/validation.h>
 #include <string.h>
 
 void
@@ -111,6 +113,14 @@ p2p_node_data(const p2p_node *self)
         return NULL;
     P2PI_TURN(self->turns);
     return p2pi_machine_data(self->driver.machine);
+}
+
+const p2p_validation *
+p2p_node_validation(const p2p_node *self)
+{
+    const p2p_data *data = p2p_node_data(self);
+
+    return data != NULL ? data->validation : NULL;
 }
 
 p2p_end

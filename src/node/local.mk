@@ -61,6 +61,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/components.h \
 	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/engine_setup.c %D%/protocol/engine_setup.h \
+	%D%/protocol/guarding.c %D%/protocol/guarding.h \
 	%D%/protocol/loading.c %D%/protocol/loading.h \
 	%D%/protocol/machine.h \
 	%D%/protocol/masked_mode.c %D%/protocol/masked_mode.h \
@@ -78,6 +79,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/summaries.c %D%/protocol/summaries.h %D%/protocol/summary.h \
 	%D%/protocol/synchronous_mode.c \
 	%D%/protocol/verdict.c %D%/protocol/verdict.h \
+	%D%/protocol/validating.c %D%/protocol/validating.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/protocol/ticks.c \
 	%D%/protocol/weights.c %D%/protocol/weights.h \

@@ -68,6 +68,8 @@ open_link(p2p_node *self, const p2p_node_config *config)
 {
     p2p_status st = check_link(config);
 
+    if (st == P2P_OK)
+        st = p2pi_machine_guard(self->driver.machine, config);
     if (st == P2P_OK && (st = p2pi_drive_open(&self->driver, config, NULL)) != P2P_OK)
         st = p2pi_fail_context(st, "node %zu", config->rank);
     return st;
@@ -79,6 +81,7 @@ make_machine(p2p_node *self, p2p_node_config config, int has_sockets)
     p2pi_machine_setup setup = { .session = 1 + randombytes_uniform(UINT32_MAX),
                                  .finished_runs = self->finished_runs,
                                  .separate = 1,
+                                 .is_site = has_sockets,
                                  .overtakes = has_sockets };
     p2p_status st;
 

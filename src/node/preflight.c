@@ -20,7 +20,7 @@ rehearse(p2p_node_config config, p2p_problem *problem)
     p2p_status st;
 
     config.problem = problem;
-    if ((st = p2pi_machine_new(&machine, &config, (p2pi_machine_setup){ .session = 1 })) == P2P_OK)
+    if ((st = p2pi_machine_new(&machine, &config, (p2pi_machine_setup){ .session = 1, .is_site = 1 })) == P2P_OK)
         st = p2pi_machine_rehearse(machine, &limits);
     p2pi_machine_destroy(&machine);
     return st;

@@ -62,7 +62,7 @@ sites() {
     rm -f ./?/model.json
     pids=
     for rank in ${2:-0 1 2}; do
-        (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --rank $rank --output . --checkpoint saved \
+        (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --rank $rank --output . --allow-unmasked --checkpoint saved \
             --certificate ../swarm/node-$rank.cert_secret --resume-if-any --allow-missing >log 2>&1) &
         pids="$pids $!" started="$started $!"
     done

@@ -13,10 +13,10 @@ swarm() {
     "$P2POPT" init --nodes 3 --output s --topology complete --security none --method nids --compressor identity \
         --data "${data:-mine.csv}" --shard "$@" >hints || return 1
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
-    pids= ends= rare=
-    [ "$1" = contiguous ] || rare="--allow-rare label/pain"
+    pids= ends= site=
+    [ "$1" = contiguous ] || site="--limits none --allow-unmasked"
     for i in 0 1 2; do
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out $rare) >$i.out 2>$i.err &
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out $site) >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"
     done
@@ -115,7 +115,7 @@ false_row() {
                 }
             }' >$i/t.csv
         (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --certificate ../five/node-$i.cert_secret \
-            --output five) >$i.out 2>$i.err &
+            --output five --allow-unmasked) >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"
     done

@@ -15,7 +15,7 @@ train() { # SWARM FOLDER...
     shift
     for site; do
         (cd "$site" && p2popt node --swarm "$swarm/swarm.yaml" --rank $rank \
-            --certificate "$swarm/node-$rank.cert_secret" --output held) &
+            --certificate "$swarm/node-$rank.cert_secret" --output held --allow-unmasked --limits level-rows=1) &
         rank=$((rank + 1))
     done
     wait

@@ -10,6 +10,7 @@
 #include "common/swarm_part.h"
 #include "common/tuned_swarm.h"
 #include "graph/topology_attackers.h"
+#include "common/terminal.h"
 #include "operate/host_list.h"
 #include "operate/site_list.h"
 
@@ -244,12 +245,25 @@ print_stop_hint(const init_request *p, const p2p_swarm *swarm)
     fputc('\n', stderr);
 }
 
+/* The printed commands lack the option, because only the operator of each site may give it. */
+static void
+print_consent_hint(const p2p_swarm *swarm)
+{
+    const char *why = p2p_swarm_unmasked(swarm);
+
+    if (why != NULL && p2p_swarm_size(swarm) > 1 && strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) == 0)
+        terminal_line(stderr,
+                      "p2popt init: the run has no masks, because %s: each operator must agree with --allow-unmasked, "
+                      "and --dry-run shows what the neighbours will see", why);
+}
+
 static void
 print_hints(const init_request *p, const p2p_swarm *swarm)
 {
     short_form_print(&self, &p->table);
     method_choice_print(&self, &p->choice);
     print_weights(swarm);
+    print_consent_hint(swarm);
     if (!p->has_problem)
         fputs("p2popt init: without --problem or --data, only programs with their own problem can run this swarm\n",
               stderr);

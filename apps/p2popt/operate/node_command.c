@@ -528,6 +528,23 @@ end_with_run(int report_fd)
 }
 
 static int
+dry_run(node_run *run)
+{
+    p2p_node_config config = { .size = sizeof config };
+    p2p_identity identity;
+    p2p_status st = p2p_swarm_read(&run->swarm, run->request.description);
+
+    config.swarm = run->swarm;
+    if (st == P2P_OK && (st = find_place(run, &config, &identity)) == P2P_OK) {
+        site_prepare(&run->request.site, run->request.output, &config);
+        st = site_dry_run(&config);
+    }
+    p2p_identity_clear(&identity);
+    p2p_swarm_destroy(&run->swarm);
+    return st == P2P_OK ? command_flush(&node_command) : command_failure(&node_command, st);
+}
+
+static int
 run(int argc, char **argv)
 {
     node_run run = { .estimate = { .value = NAN }, .last = { .value = NAN, .residual = NAN } };
@@ -535,6 +552,8 @@ run(int argc, char **argv)
     int status;
 
     node_request_read(&run.request, &node_command, &run.page, argc, argv);
+    if (run.request.site.dry_run)
+        return dry_run(&run);
     if (run.request.report_fd >= 0)
         end_with_run(run.request.report_fd);
     if (run.request.report_fd >= 0 || run.request.is_quiet)

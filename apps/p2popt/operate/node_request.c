@@ -182,6 +182,8 @@ node_request_read(node_request *self, const command *node, web_page *page, int a
             web_page_take(page, cmd, argc, argv);
         else if (!site_take(&self->site, opt, optarg) && !node_launch_take(&self->launch, opt, optarg))
             take_option(self, cmd, opt);
+    if (self->site.dry_run && self->rank == NO_RANK && self->certificate == NULL)
+        exit(command_usage_error(cmd, "--dry-run: needs --swarm, and --certificate or --rank"));
     if (self->rank == NO_RANK && self->certificate == NULL)
         take_launcher(self, page, argc, argv);
     else

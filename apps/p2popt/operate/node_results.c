@@ -1,6 +1,7 @@
 #include "operate/node_results.h"
 
 #include "common/json_output.h"
+#include "operate/validation_report.h"
 #include "run/run_results.h"
 
 #include <stdlib.h>
@@ -53,4 +54,5 @@ node_print_summary(const node_outcome *o)
     puts(o->reached == 0 ? "; tolerance NOT met" : "");
     site_work_print(site_work_of(o->last), o->swarm, o->last->rank);
     site_shares_print(&o->shares, stdout);
+    validation_print(p2p_node_validation(o->node), stdout);
 }

@@ -1,6 +1,7 @@
 #include "operate/site_arguments.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 int
@@ -38,4 +39,21 @@ site_prepare(site_arguments *self, const char *output, p2p_node_config *config)
         snprintf(self->default_record, sizeof self->default_record, "%s/sent.jsonl", output);
         config->record = self->default_record;
     }
+}
+
+p2p_status
+site_dry_run(const p2p_node_config *config)
+{
+    p2p_disclosure found = { .size = sizeof found };
+    const p2p_status st = p2p_node_disclose(config, &found);
+
+    if (st != P2P_OK)
+        return st;
+    fputs(found.text, stdout);
+    free(found.text);
+    if (found.consent[0] != '\0')
+        printf("The node needs --allow-unmasked: %s.\n", found.consent);
+    puts("This was a dry run. Nothing has left the site.");
+    fflush(stdout);
+    return found.refusal.status == P2P_OK ? P2P_OK : p2p_fail(found.refusal.status, "%s", found.refusal.text);
 }

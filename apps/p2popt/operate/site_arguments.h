@@ -10,7 +10,7 @@ enum { OPTION_LIMITS = 650, OPTION_ALLOW_RARE, OPTION_ALLOW_UNMASKED, OPTION_REC
 #define SITE_OPTIONS                                                                                                 \
     OPTION_GROUP("Privacy of the own table"),                                                                        \
     { "dry-run", OPTION_DRY_RUN, NULL, "print everything that would leave this site, and send nothing" },            \
-    { "limits", OPTION_LIMITS, "LIMITS", "limits of this site [rows=20,level-rows=3,parameters=33%,sites=3]" },      \
+    { "limits", OPTION_LIMITS, "LIMITS", "limits of this site [rows=11,level-rows=3,parameters=33%,sites=3]" },      \
     { "allow-rare", OPTION_ALLOW_RARE, "COLUMN[/...]", "columns to which the limit level-rows does not apply" },     \
     { "allow-unmasked", OPTION_ALLOW_UNMASKED, NULL, "agree that other sites see sums of this site alone" },         \
     { "record", OPTION_RECORD, "FILE", "list of what has left this site [sent.jsonl beside the model]" }
@@ -28,5 +28,8 @@ int site_take(site_arguments *self, int opt, const char *argument);
 
 /** Copy the arguments to a config that has its swarm. The config borrows them. output: the folder of the model, or NULL. */
 void site_prepare(site_arguments *self, const char *output, p2p_node_config *config);
+
+/** For --dry-run: print what would leave the site. Returns the error with which the node would refuse to train. */
+p2p_status site_dry_run(const p2p_node_config *config);
 
 #endif

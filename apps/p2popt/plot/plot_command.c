@@ -1,5 +1,6 @@
 /* p2popt plot: draws the curves of runs, of sweeps, and of compared compressors. */
 #include "commands.h"
+#include "plot/calibration_chart.h"
 #include "plot/curve_chart.h"
 #include "plot/runs_page.h"
 
@@ -15,6 +16,7 @@ enum {
     OPTION_LABEL,
     OPTION_WIDTH,
     OPTION_SCRIPT,
+    OPTION_CALIBRATION,
     OPTION_WEB
 };
 enum { LABELS_MOST = 64 };
@@ -25,6 +27,7 @@ static const command_option options[] = {
     FORCE_OPTION,
     { "x", OPTION_X, "rounds|bits|bytes|seconds", "quantity of the x axis [rounds]" },
     { "y", OPTION_Y, "QUANTITY", "gap, loss, accuracy, validation-loss, consensus and others [gap, else loss]" },
+    { "calibration", OPTION_CALIBRATION, NULL, "draw the calibration of a model on its held-out rows" },
     { "web", OPTION_WEB, "[ADDRESS]", "show the runs on a web page instead of a picture [127.0.0.1, a free port]" },
     OPTION_GROUP("Appearance"),
     { "log", OPTION_LOG, "x|y|xy|none", "logarithmic axes [chosen for the data]" },
@@ -41,6 +44,7 @@ typedef struct {
     chart_axes axes;
     double width;
     int for_picture; /* code of an option that only a picture has, or 0 */
+    int calibration;
     web_page page;
 } plot_request;
 
@@ -85,6 +89,9 @@ take_option(plot_request *r, int opt)
             exit(command_usage_error(&plot_command, "--label: expected at most %d labels", LABELS_MOST));
         r->labels[r->label_count++] = optarg;
         break;
+    case OPTION_CALIBRATION:
+        r->calibration = 1;
+        break;
     case OPTION_WIDTH:
         r->width = command_number(&plot_command, "width", optarg, 6, 50);
         break;
@@ -94,6 +101,28 @@ take_option(plot_request *r, int opt)
 }
 
 /* The script comes first, so that it exists even if gnuplot does not. */
+static p2p_status
+write_chart(const plot_request *r, const plot_chart *chart)
+{
+    p2p_status st = r->script != NULL ? plot_write_script(chart, r->output, r->script) : P2P_OK;
+
+    if (st == P2P_OK && (st = plot_write(chart, r->output)) == P2P_OK)
+        printf("%s: x: %s, y: %s\n", r->output, chart->x.label, chart->y.label);
+    return st;
+}
+
+static p2p_status
+draw_calibration(const plot_request *r, char **paths, int count)
+{
+    calibration_chart c = { .chart = { .title = r->title, .width = r->width } };
+    p2p_status st;
+
+    if (count > 1 || r->label_count > 0 || r->axes.x != CURVE_QUANTITIES || r->axes.y != CURVE_QUANTITIES ||
+        r->axes.log != NULL)
+        return p2p_fail(P2P_EINVAL, "--calibration: expected one model, and none of --x, --y, --log and --label");
+    return (st = calibration_chart_read(&c, paths[0])) == P2P_OK ? write_chart(r, &c.chart) : st;
+}
+
 static p2p_status
 draw(const plot_request *r, const curve_set *set)
 {
@@ -105,10 +134,8 @@ draw(const plot_request *r, const curve_set *set)
                       c.chart.count);
     for (size_t i = 0; i < r->label_count && st == P2P_OK; i++)
         c.series[i].label = r->labels[i];
-    if (st == P2P_OK && r->script != NULL)
-        st = plot_write_script(&c.chart, r->output, r->script);
-    if (st == P2P_OK && (st = plot_write(&c.chart, r->output)) == P2P_OK)
-        printf("%s: x: %s, y: %s\n", r->output, c.chart.x.label, c.chart.y.label);
+    if (st == P2P_OK)
+        st = write_chart(r, &c.chart);
     curve_chart_clear(&c);
     return st;
 }
@@ -119,6 +146,8 @@ draw_paths(const plot_request *r, char **paths, int count)
     curve_set set = { 0 };
     p2p_status st = P2P_OK;
 
+    if (r->calibration)
+        return draw_calibration(r, paths, count);
     for (int i = 0; i < count && st == P2P_OK; i++)
         st = curve_set_read(&set, paths[i], count > 1);
     if (st == P2P_OK)

@@ -19,6 +19,7 @@ struct p2pi_outbox {
     int full_headers;  /* short headers are switched off */
     uint32_t previous; /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
     p2pi_zstd_payload *zstd;
+    p2pi_site_record *record;
     buffer *buffers;
     size_t buffer_count;
     struct {
@@ -40,6 +41,12 @@ p2pi_outbox_free(p2pi_outbox *self)
         return;
     p2pi_outbox_clear(self);
     p2pi_zstd_payload_destroy(&self->zstd);
+}
+
+void
+p2pi_outbox_record(p2pi_outbox *self, p2pi_site_record *record)
+{
+    self->record = record;
 }
 
 void
@@ -117,8 +124,12 @@ p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *pay
 int
 p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet)
 {
-    if (packet == NULL || !self->node->link->vt->send(self->node->link, i, packet))
+    const uint32_t receiver = self->node->near.peers[i];
+
+    if (packet == NULL || !p2pi_site_record_announce(self->record, receiver, packet->bytes, packet->len) ||
+        !self->node->link->vt->send(self->node->link, i, packet))
         return 0;
+    p2pi_site_record_count(self->record, receiver, packet->bytes, packet->len);
     self->totals.bytes += packet->len;
     self->of[i].bytes += packet->len;
     return 1;
@@ -157,8 +168,10 @@ p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t
     const p2pi_header h = p2pi_outbox_header(self, kind, self->node->round, len);
     p2pi_packet *packet = p2pi_outbox_packet(self, &h, payload);
 
-    if (packet != NULL)
+    if (packet != NULL && p2pi_site_record_announce(self->record, P2PI_REQUESTER, packet->bytes, packet->len)) {
         self->node->link->vt->reply(self->node->link, packet);
+        p2pi_site_record_count(self->record, P2PI_REQUESTER, packet->bytes, packet->len);
+    }
     p2pi_packet_release(self->node, &packet);
 }
 

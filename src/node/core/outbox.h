@@ -4,6 +4,7 @@
 
 #include "engine/engine.h"
 #include "node/core/node_state.h"
+#include "privacy/site_record.h"
 
 typedef struct p2pi_outbox p2pi_outbox;
 
@@ -11,6 +12,8 @@ typedef struct p2pi_outbox p2pi_outbox;
 p2pi_outbox *p2pi_outbox_new(const p2pi_node_state *node, int packs);
 void p2pi_outbox_free(p2pi_outbox *self);
 
+/** List all further messages in a record, which is borrowed and may be NULL. */
+void p2pi_outbox_record(p2pi_outbox *self, p2pi_site_record *record);
 /** Send no short headers, because the link reads and changes the messages. */
 void p2pi_outbox_use_full_headers(p2pi_outbox *self);
 /** Set the votes on the end of the run (termination.h) for all further headers. stop_requested: P2PI_FLAG_STOP. */

@@ -156,6 +156,7 @@ p2pi_machine_destroy(p2pi_machine **out)
         return;
     p2pi_engine_destroy(&self->engine);
     p2pi_outbox_free(self->outbox);
+    p2pi_site_record_close(&self->site.record);
     p2pi_inbox_free(self->inbox);
     p2pi_link_state_free(self->link_state);
     free(self->checked.list);
@@ -168,6 +169,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_attachments_free(self->attachments);
     p2pi_sums_free(self->sums);
     p2pi_roll_call_free(self->roll_call);
+    p2pi_cross_validation_destroy(&self->validation.folds);
     p2p_problem_destroy(&self->given.own_problem);
     p2p_problem_destroy(&self->given.own_validation);
     p2p_data_destroy(&self->given.held_out);

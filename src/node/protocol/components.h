@@ -7,11 +7,13 @@
  *     message_kinds.c     has these rules, and passes each message to its component
  *     ticks.c             retries and timeouts
  *     waits.c             logs long waits
+ *     validating.c        the summaries of a validation across sites
  *     starting.c          from the handshakes to the first round
  *     masked_start.c      the same for a masked run
  *     start_model.c       the model at which the node starts
  *     engine_setup.c      makes the engine
  *     loading.c           reads the data, and makes the problem
+ *     guarding.c          applies the limits, the consent and the record of a site
  *     synchronous_mode.c  the operations for common rounds
  *     masked_mode.c       the operations for rounds of masked sums
  *     rounds.c            does the tasks of the engine
@@ -64,6 +66,8 @@
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
 #include "node/state/work_clock.h"
+#include "privacy/site_limits.h"
+#include "validation/cross_validation.h"
 
 typedef enum {
     P2PI_BETWEEN,   /* two rounds */
@@ -150,6 +154,17 @@ struct p2pi_machine {
         const p2pi_attack *attack; /* NULL: this node is honest */
         p2pi_hostile_link hostile;
     } given;
+    struct {                      /* guarding.c */
+        p2pi_site_limits limits;  /* all 0: the node has no own table */
+        p2pi_site_record *record; /* NULL: none */
+        const char *agreed;       /* the reason of the consent; NULL: the run needs none */
+    } site;
+    struct { /* loading.c, validating.c */
+        int holds_out;
+        p2pi_cross_validation *folds; /* NULL: none */
+        p2p_validation result;
+        p2p_calibration_bin bins[P2P_CALIBRATION_BINS];
+    } validation;
     struct { /* ticks.c */
         double started, due;
         double heartbeat_at; /* time of the last heartbeats */

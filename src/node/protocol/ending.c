@@ -103,6 +103,7 @@ close_down(p2pi_machine *self)
         p2pi_readmission_finish(self->readmission);
     self->node.phase = P2PI_ENDED;
     p2pi_recording_health(self);
+    p2pi_site_record_sum_up(self->site.record);
     p2pi_role_leave(self->given.role);
 }
 

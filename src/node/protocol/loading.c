@@ -5,7 +5,7 @@
 #include "data/data_read.h"
 #include "data/data_summary.h"
 #include "data/empty_columns.h"
-#include "data/rare_levels.h"
+#include "node/protocol/guarding.h"
 #include "node/protocol/weights.h"
 #include "problem/problems.h"
 
@@ -39,32 +39,17 @@ use_problem(p2pi_machine *self, p2p_problem *problem)
 
 /* The validation problem of the program takes precedence. */
 static p2p_status
-make_validation(p2pi_machine *self)
+make_validation(p2pi_machine *self, const char *spec)
 {
     const p2pi_node_state *node = &self->node;
     p2p_status st;
 
     if (self->given.held_out == NULL || self->given.validation != NULL)
         return P2P_OK;
-    st = p2p_problem_new(&self->given.own_validation, node->values->problem.s, self->given.held_out, node->type, 0, 1,
+    st = p2p_problem_new(&self->given.own_validation, spec, self->given.held_out, node->type, 0, 1,
                          (uint64_t)node->values->seed);
     self->given.validation = self->given.own_validation;
     return st;
-}
-
-static p2p_status
-make_problem(p2pi_machine *self)
-{
-    const p2pi_node_state *node = &self->node;
-    p2p_status st;
-
-    if (p2pi_loading_attacks(self) && (st = p2pi_data_flip_labels(self->given.data)) != P2P_OK)
-        return st;
-    st = p2p_problem_new(&self->given.own_problem, node->values->problem.s, self->given.data, node->type, node->rank,
-                         p2p_swarm_size(node->swarm), (uint64_t)node->values->seed);
-    if (st == P2P_OK)
-        st = make_validation(self);
-    return st == P2P_OK ? use_problem(self, self->given.own_problem) : p2pi_swarm_blame(node->swarm, "problem", st);
 }
 
 /* Keep the last error for end_if_due. */
@@ -75,6 +60,58 @@ defer(p2pi_machine *self, p2p_status status)
     self->given.refusal.since = self->node.now;
     self->given.refusal.message = p2pi_arena_text(self->node.arena, p2p_last_error());
     return self->given.refusal.message != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+static p2p_status
+make_problem(p2pi_machine *self, const char *spec)
+{
+    const p2pi_node_state *node = &self->node;
+    p2p_status st;
+
+    if (p2pi_loading_attacks(self) && (st = p2pi_data_flip_labels(self->given.data)) != P2P_OK)
+        return st;
+    st = p2p_problem_new(&self->given.own_problem, spec, self->given.data, node->type, node->rank,
+                         p2p_swarm_size(node->swarm), (uint64_t)node->values->seed);
+    if (st == P2P_OK && (st = p2pi_guarding_problem(self, self->given.own_problem)) != P2P_OK)
+        return defer(self, st);
+    if (st == P2P_OK)
+        st = make_validation(self, spec);
+    return st == P2P_OK ? use_problem(self, self->given.own_problem) : p2pi_swarm_blame(node->swarm, "problem", st);
+}
+
+p2p_status
+p2pi_loading_replace_problem(p2pi_machine *self, const char *spec)
+{
+    if (self->given.validation == self->given.own_validation)
+        self->given.validation = NULL;
+    self->given.problem = NULL;
+    p2p_problem_destroy(&self->given.own_validation);
+    p2p_problem_destroy(&self->given.own_problem);
+    return make_problem(self, spec);
+}
+
+/* The sums of the folds need all sites, and trust them (summaries.h). */
+static p2p_status
+check_folds(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (p2pi_quorum_allows_late(node) || node->tolerated > 0 || self->given.role != NULL)
+        return p2p_fail(P2P_EINVAL, "folds: expected all sites from the start, and no robust aggregator or attack");
+    return p2pi_cross_validation_check(node->values->problem.s);
+}
+
+static p2p_status
+begin_validation(p2pi_machine *self, const p2pi_shard_rule *rule)
+{
+    self->validation.holds_out = p2pi_partition_held_out(rule->validation, p2p_data_rows(self->given.data)) > 0;
+    self->validation.result = (p2p_validation){ .size = sizeof(p2p_validation), .loss = NAN, .auc = NAN };
+    if (self->validation.holds_out || rule->folds > 0)
+        self->given.data->validation = &self->validation.result;
+    if (rule->folds == 0)
+        return P2P_OK;
+    return p2pi_cross_validation_new(&self->validation.folds, self->node.values->problem.s, self->given.data,
+                                     rule->folds);
 }
 
 /* Other errors of the scan quote cells. They stay at the site, and the other sites wait for its restart. */
@@ -90,54 +127,30 @@ find_empty_column(p2pi_machine *self, p2p_status scanned)
     return defer(self, st);
 }
 
-/* Only the log of this site has the level. */
 static p2p_status
-find_rare_level(p2pi_machine *self, const char *allowed)
-{
-    p2pi_rare_level rare;
-
-    p2pi_rare_level_find(&rare, self->given.scan, allowed);
-    if (rare.column.s[0] == '\0')
-        return P2P_OK;
-    if (rare.is_header)
-        p2pi_node_log(&self->node, 1,
-                      "the names of the columns look like a row: the node will not train with this file without "
-                      "--allow-rare header");
-    else
-        p2pi_node_log(
-            &self->node, 1,
-            "the level \"%.40s\" of column %s has fewer than %d rows: the node will not train with this file "
-            "without --allow-rare %s",
-            rare.level, rare.column.s, P2PI_LEVEL_ROWS_MIN, rare.column.s);
-    return defer(self, p2pi_rare_level_refuse(&rare));
-}
-
-static p2p_status
-read_data(p2pi_machine *self, const char *allow_rare)
+read_data(p2pi_machine *self, const p2p_node_config *config)
 {
     const p2pi_node_state *node = &self->node;
     const p2pi_description *v = node->values;
     const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
     const p2pi_problem_vt *problem = p2pi_problem_named(v->problem.s);
-    const char *name = p2p_swarm_node_name(node->swarm, node->rank);
-    char number[32];
     p2pi_shard_rule rule;
-    p2p_status st = p2pi_partition_check(shard.rule, &rule);
+    p2p_status st = p2pi_partition_check(shard.rule, &rule), breach;
 
     if (st != P2P_OK)
         return st;
-    if (allow_rare != NULL && !rule.own)
-        return p2p_fail(P2P_EINVAL, "allow-rare=%.40s does nothing with shard=%s: expected shard own", allow_rare,
-                        shard.rule);
+    if (!rule.own && (st = p2pi_site_limits_refuse_idle(config)) != P2P_OK)
+        return st;
+    if (rule.folds > 0 && (st = check_folds(self)) != P2P_OK)
+        return st;
     if (!rule.own || problem == NULL ||
         (problem->traits & (P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE)) != P2PI_PROBLEM_DATA)
         return p2pi_data_read(&self->given.data, &self->given.held_out, v->data.s, &shard);
-    snprintf(number, sizeof number, "node %u", node->rank);
-    if ((st = p2pi_site_scan(&self->given.scan, v->data.s, &rule, name != NULL ? name : number)) != P2P_OK)
+    if ((st = p2pi_own_table_scan(&self->given.scan, node->swarm, node->rank, &rule)) != P2P_OK)
         return st == P2P_EPARSE ? find_empty_column(self, st) : st;
-    if (!p2pi_problem_has_classes(problem)) /* the labels of a regression must not leave the site */
-        p2pi_profile_forget_classes(&self->given.scan->profile);
-    return find_rare_level(self, allow_rare);
+    if ((st = p2pi_guarding_table(self, config, &rule, &breach)) != P2P_OK)
+        return st;
+    return breach == P2P_OK ? P2P_OK : defer(self, breach);
 }
 
 p2p_status
@@ -151,14 +164,18 @@ p2pi_loading_begin(p2pi_machine *self, const p2p_node_config *config)
     node->type = (p2p_dtype)node->values->dtype;
     if (p2pi_loading_attacks(self) && !reads)
         return p2p_fail(P2P_ENOTSUP, "%s: node %u has no data with labels", self->given.role->name, node->rank);
+    if (!reads && (st = p2pi_site_limits_refuse_idle(config)) != P2P_OK)
+        return st;
     if (problem != NULL)
         return use_problem(self, problem);
     if (!reads && strcmp(node->values->shard.s, "contiguous") != 0)
         return p2pi_swarm_blame(node->swarm, "shard",
                                 p2p_fail(P2P_EINVAL, "shard %s: needs data", node->values->shard.s));
-    if (reads && (st = read_data(self, config->allow_rare)) != P2P_OK)
+    if (reads && (st = read_data(self, config)) != P2P_OK)
         return p2pi_swarm_blame(node->swarm, "data", st);
-    return self->given.scan == NULL && self->given.refusal.status == P2P_OK ? make_problem(self) : P2P_OK;
+    return self->given.scan == NULL && self->given.refusal.status == P2P_OK
+               ? make_problem(self, node->values->problem.s)
+               : P2P_OK;
 }
 
 static void
@@ -199,6 +216,7 @@ void
 p2pi_loading_report(const p2pi_machine *self)
 {
     report_table(self);
+    p2pi_guarding_report(self);
     report_problem(self);
     if (p2pi_role_wants_optimum(self->given.role) && self->given.role->optimum.data == NULL)
         p2pi_node_log(&self->node, 2, "%s: this node cannot compute the honest optimum, so 0 stands in for it",
@@ -264,7 +282,8 @@ p2pi_loading_read(p2pi_machine *self)
     if ((self->given.logged = p2pi_arena_take(node->arena, sizeof *self->given.logged)) == NULL)
         return P2P_ENOMEM;
     log_differences(self);
-    if ((st = make_problem(self)) != P2P_OK) {
+    if ((st = begin_validation(self, &rule)) != P2P_OK ||
+        (st = make_problem(self, node->values->problem.s)) != P2P_OK) {
         self->given.refusal.is_private = 1;
         return self->given.problem == NULL ? defer(self, st) : st;
     }

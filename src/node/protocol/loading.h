@@ -16,6 +16,9 @@ void p2pi_loading_report(const p2pi_machine *self);
 /** Continue the pooling, and make the problem when the result is known. Log new differences of the sites. */
 p2p_status p2pi_loading_advance(p2pi_machine *self);
 
+/** Before the engine exists: make the problem of the same rows and dimension from another spec. */
+p2p_status p2pi_loading_replace_problem(p2pi_machine *self, const char *spec);
+
 /** Returns 1 if the node is Byzantine by wrong labels. */
 int p2pi_loading_attacks(const p2pi_machine *self);
 

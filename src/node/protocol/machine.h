@@ -38,6 +38,7 @@ typedef struct {
     int common_kept;           /* as in p2p_own_loop */
     int separate;              /* a step returns after each round, before the next round begins */
     int overtakes;             /* the link may deliver a hello before the last messages of the previous session */
+    int is_site;               /* the other nodes may have other owners, so an own table has the default limits */
     p2pi_processor *processor; /* of the simulator; it does not count the time of reports */
 } p2pi_machine_setup;
 
@@ -55,6 +56,8 @@ typedef struct {
 
 /** Make the method once with the constants of this node, to find errors early and to get the limits. */
 p2p_status p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits);
+/** For a site: check the consent of its operator, and open its record. P2P_EINVAL, P2P_EIO, P2P_ENOMEM. */
+p2p_status p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config);
 /** Maximum bytes of a valid packet. SIZE_MAX while the node has no engine. */
 size_t p2pi_machine_longest(const p2pi_machine *self);
 /** Keep a health record up to date. P2P_ENOMEM. */

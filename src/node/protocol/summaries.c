@@ -3,12 +3,13 @@
 #include "base/fail.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/start_model.h"
+#include "node/protocol/validating.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
-static const p2pi_summary *const before_rounds[] = { &p2pi_start_model_summary, NULL };
-static const p2pi_summary *const after_rounds[] = { NULL };
+static const p2pi_summary *const before_rounds[] = { &p2pi_summary_of_folds, &p2pi_start_model_summary, NULL };
+static const p2pi_summary *const after_rounds[] = { &p2pi_summary_of_held_out_rows, NULL };
 
 /* A sum of a summary may have this many bytes, even if its first one is shorter. */
 enum { LONGEST_LEAST = 16 << 20 };

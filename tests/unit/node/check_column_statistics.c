@@ -46,7 +46,6 @@ describe_sites(const char *topology, const char *scale)
     ck_ok(office_open(&office, swarms[0]));
     office.on_log = config_of(swarms[0], &said).on_log;
     office.user = &said;
-    office.allow_rare = "label/kind/town/3";
     said.log[0] = '\0';
     meddle = NULL;
 }
@@ -279,6 +278,8 @@ forbid_level(message *l)
     return 1;
 }
 
+#define ONLY_LEVELS "rows=1,parameters=100"
+
 START_TEST(a_rare_level_stays_at_its_site)
 {
     static const char *const files[] = { "0.csv", "1.csv", "2.csv" };
@@ -287,7 +288,8 @@ START_TEST(a_rare_level_stays_at_its_site)
     write_text(files[_i], "kind,town,time,dose\noak,Kiel,1,2\noak,Kiel,1,2\n");
     meddle = forbid_level;
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
-        office.allow_rare = rank == (uint32_t)_i ? "kind" : "kind/town";
+        office.limits = ONLY_LEVELS;
+        office.allow_rare = rank == (uint32_t)_i ? "kind/time/dose" : "kind/time/dose/town";
         start(rank, rank);
     }
     run_to(UINT32_MAX);
@@ -307,6 +309,8 @@ START_TEST(a_row_does_not_leave_its_site_as_names)
     describe_sites("topology=path", "range");
     write_text("1.csv", without_header[_i]);
     strcpy(swarms[1]->values.data.s, _i ? "csv:label=1:1.csv" : "csv:label=1,header=yes:1.csv");
+    office.limits = ONLY_LEVELS;
+    office.allow_rare = "kind/time/dose/town/1/2/3";
     meddle = forbid_level;
     start(0, 2);
     run_to(UINT32_MAX);
@@ -322,7 +326,8 @@ START_TEST(an_operator_can_allow_numbers_as_names)
     write_text("1.csv", "kind,800,400\noak,2,3\nash,3,1\n");
     for (int i = 0; i < OFFICE_NODES; i++)
         strcpy(swarms[i]->values.data.s, i ? "csv:label=1,header=yes:1.csv" : "csv:label=1,header=yes:0.csv");
-    office.allow_rare = "header/label";
+    office.limits = ONLY_LEVELS;
+    office.allow_rare = "header/label/2/3";
     start(0, 2);
     run_to(5);
     ck_assert_uint_ge(p2pi_machine_look(office.machine[0]).round, 5);
@@ -332,7 +337,7 @@ END_TEST
 START_TEST(a_site_with_a_rare_level_does_not_wait_long)
 {
     describe_sites("topology=path", "range");
-    office.allow_rare = NULL;
+    office.limits = ONLY_LEVELS;
     start(0, 0);
     run_to(UINT32_MAX);
     ck_assert_double_lt(office.now, 11);

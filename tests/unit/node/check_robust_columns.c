@@ -66,7 +66,6 @@ open_sites(uint32_t count, const char *topology, const char *first, int has_keys
     ck_ok(office_open(&office, swarms[0]));
     office.on_log = config_of(swarms[0], &said).on_log;
     office.user = &said;
-    office.allow_rare = "label/town";
     office.identities = has_keys ? keys : NULL;
     said.log[0] = '\0';
     for (uint32_t i = 0; i < nodes; i++)

@@ -1,0 +1,279 @@
+#include "privacy/disclosure.h"
+
+#include "base/decimal.h"
+#include "base/fail.h"
+#include "base/host.h"
+#include "base/sized.h"
+#include "data/data_read.h"
+#include "privacy/site_consent.h"
+#include "swarm/description.h"
+
+#include <p2popt/masks.h>
+#include <p2popt/privacy.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+typedef struct {
+    char s[32];
+} number_text;
+
+static number_text
+number(double value)
+{
+    number_text text;
+
+    p2pi_print(text.s, sizeof text.s, "%.6g", value);
+    return text;
+}
+
+static int
+has_held_out_rows(const p2pi_site *site)
+{
+    return p2pi_partition_held_out(site->rule->validation, site->scan->rows) > 0;
+}
+
+static void
+write_receivers(FILE *out, const p2pi_site *site, const p2p_topology *topology)
+{
+    const p2p_neighbourhood near = p2p_topology_at(topology, site->rank);
+
+    fprintf(out, "The node sends to:%s\n", near.degree == 0 ? " nobody" : "");
+    for (size_t i = 0; i < near.degree; i++) {
+        const char *endpoint = p2p_swarm_endpoint(site->swarm, near.peers[i]);
+
+        fprintf(out, "  %s%s%s\n", p2p_swarm_label(site->swarm, near.peers[i]).s, endpoint != NULL ? " at " : "",
+                endpoint != NULL ? endpoint : "");
+    }
+}
+
+static void
+write_levels(FILE *out, const p2pi_profile *profile, size_t i)
+{
+    const p2pi_column_profile *c = &profile->columns[i];
+
+    fprintf(out, "%s", c->level_count > 0 ? "text with the levels" : "numbers");
+    for (size_t k = 0; k < c->level_count; k++)
+        fprintf(out, "%s \"%s\"", k > 0 ? "," : "", c->levels[k]);
+    for (size_t k = 0; i == 0 && k < profile->classes.count; k++)
+        fprintf(out, "%s %.0f", k > 0 ? "," : " with the classes", profile->classes.values[k]);
+}
+
+static void
+write_sums(FILE *out, const p2pi_profile *profile, size_t i)
+{
+    const p2pi_column_profile *c = &profile->columns[i];
+
+    if (c->count > 0)
+        fprintf(out, "; %llu values, mean %s, standard deviation %s", (unsigned long long)c->count, number(c->mean).s,
+                number(sqrt(c->squares / (double)c->count)).s);
+    if (c->count > 0 && i > 0 && profile->scale == P2P_SCALE_RANGE)
+        fprintf(out, ", minimum %s, maximum %s", number(c->low).s, number(c->high).s);
+    for (size_t k = 0; k < c->tally_count; k++)
+        fprintf(out, "%s %llu x \"%s\"", k > 0 ? "," : ";", (unsigned long long)c->tallies[k].rows,
+                c->tallies[k].word);
+}
+
+static void
+write_readable(FILE *out, const p2pi_site *site, int is_masked)
+{
+    const p2pi_profile *profile = &site->scan->profile;
+
+    fprintf(out, "They can read:\n  the number of rows: %zu", site->scan->rows);
+    if (has_held_out_rows(site))
+        fprintf(out, ", of which %llu are held out", (unsigned long long)profile->held_out);
+    fputc('\n', out);
+    if (profile->width > 0)
+        fprintf(out, "  the number of features: %zu\n", profile->width);
+    for (size_t i = 0; i < profile->count; i++) {
+        fprintf(out, "  %s: ", p2pi_profile_mention(profile, i).s);
+        write_levels(out, profile, i);
+        if (!is_masked)
+            write_sums(out, profile, i);
+        fputc('\n', out);
+    }
+    fputs("  warnings that a column differs from the other sites: the column and the kind, without numbers\n"
+          "  the settings and the address of the node, the times and sizes of its messages, and why it ends\n",
+          out);
+}
+
+static void
+write_validation(FILE *out, const p2pi_site *site)
+{
+    if (site->rule->folds > 0)
+        fprintf(out,
+                "  for each penalty and each of %zu folds: the sums of a fit without the fold, and the loss on it\n",
+                site->rule->folds);
+    if (has_held_out_rows(site))
+        fputs("  for the held-out rows: the loss, and the rows of each class in bins of the predicted probability\n",
+              out);
+}
+
+/* A column with one value is probably a site effect. */
+static void
+write_constant_columns(FILE *out, const p2pi_scan *scan)
+{
+    const p2pi_profile *profile = &scan->profile;
+
+    for (size_t i = 1; i < profile->count; i++)
+        if (profile->columns[i].level_count == 1 ||
+            (profile->columns[i].count > 0 && profile->columns[i].squares == 0))
+            fprintf(out, "  %s has one value here, so it can reveal the sums of all rows of this site\n",
+                    p2pi_profile_mention(profile, i).s);
+}
+
+static void
+write_masked(FILE *out, const p2pi_site *site)
+{
+    fprintf(out,
+            "These numbers leave with masks, so that only their sums over all %zu sites can be read:\n"
+            "  for each column: the number of values, their sum, their sum of squares, and the rows of each level\n"
+            "  in each of at most %lld rounds: the loss, the gradient and the Hessian\n",
+            p2p_swarm_size(site->swarm), (long long)site->swarm->values.rounds);
+    write_validation(out, site);
+    fputs(
+        "The masks have these exceptions:\n"
+        "  the sums of a column or a level that only this site has, such as a site effect, are those of this site\n",
+        out);
+    write_constant_columns(out, site->scan);
+    fputs("  each member can subtract its own share, and all other members together can compute that of this site\n",
+          out);
+}
+
+static void
+write_unmasked(FILE *out, const p2pi_site *site, const char *why)
+{
+    const p2pi_description *v = &site->swarm->values;
+
+    fprintf(out,
+            "The run has no masks, because %s. They can therefore also read these numbers of this site:\n"
+            "  the smoothness and the convexity of its loss\n"
+            "  in each of at most %lld rounds: the vectors of the method %s, such as models, gradients or Hessians\n"
+            "  its loss, its gradient in checks of the tolerance, and its loss and accuracy in the status\n",
+            why, (long long)v->rounds, v->method.s);
+    write_validation(out, site);
+    fputs("A neighbour may compute rows of this site from these numbers.\n", out);
+}
+
+static void
+write_limits(FILE *out, const p2pi_site_limits *limits)
+{
+    fputs("The limits of this site are: ", out);
+    if (isinf(limits->parameters))
+        fputs("none", out);
+    else
+        fprintf(out, "rows=%zu,level-rows=%zu,parameters=%s%s,sites=%zu", limits->rows, limits->level.rows,
+                number(limits->parameters * (limits->parameters <= 1 ? 100 : 1)).s,
+                limits->parameters <= 1 ? "%" : "", limits->sites);
+    if (limits->level.allowed != NULL)
+        fprintf(out, ", with rare levels allowed in %s", limits->level.allowed);
+    fputc('\n', out);
+}
+
+p2p_status
+p2pi_disclosure_write(const p2pi_site *site, char **text)
+{
+    const char *unmasked = p2p_swarm_unmasked(site->swarm);
+    const p2p_topology *topology;
+    const p2p_status st = p2p_swarm_topology(site->swarm, &topology);
+    size_t len;
+    FILE *out;
+
+    *text = NULL;
+    if (st != P2P_OK)
+        return st;
+    if ((out = open_memstream(text, &len)) == NULL)
+        return p2pi_fail_memory("dry run", BUFSIZ);
+    write_receivers(out, site, topology);
+    if (p2p_swarm_size(site->swarm) > 1) {
+        write_readable(out, site, unmasked == NULL);
+        if (unmasked == NULL)
+            write_masked(out, site);
+        else
+            write_unmasked(out, site, unmasked);
+        write_limits(out, site->limits);
+    }
+    return fclose(out) == 0 && *text != NULL ? P2P_OK : p2pi_fail_memory("dry run", BUFSIZ);
+}
+
+/* ---- the dry run */
+
+/* The levels of other sites only add parameters. A problem that needs their classes leaves the check to the node. */
+static void
+check_parameters(const p2pi_site *site, p2pi_scan *scan, p2p_error *refusal)
+{
+    const p2pi_description *v = &site->swarm->values;
+    p2p_data *data = NULL, *held_out = NULL;
+    p2p_problem *problem = NULL;
+
+    if (p2pi_site_read(&data, &held_out, scan, &scan->profile, site->rule) == P2P_OK &&
+        p2p_problem_new(&problem, v->problem.s, data, P2P_F64, 0, 1, (uint64_t)v->seed) == P2P_OK &&
+        (refusal->status = p2pi_site_limits_parameters(site->limits, site->swarm, site->rank, data,
+                                                       p2p_problem_dim(problem))) != P2P_OK)
+        snprintf(refusal->text, sizeof refusal->text, "%s", p2p_last_error());
+    p2p_problem_destroy(&problem);
+    p2p_data_destroy(&data);
+    p2p_data_destroy(&held_out);
+}
+
+static p2p_status
+disclose(const p2p_node_config *config, const p2pi_shard_rule *rule, p2pi_scan *scan, p2p_disclosure *out)
+{
+    p2pi_site_limits limits;
+    const p2pi_site site = { config->swarm, config->rank, rule, scan, &limits };
+    p2pi_consent consent;
+    p2pi_breach breach;
+    p2p_status st;
+
+    if ((st = p2pi_consent_find(&consent, config, scan)) != P2P_OK ||
+        (st = p2pi_site_limits_read(&limits, config, 1)) != P2P_OK ||
+        (st = p2pi_site_limits_apply(&limits, config->swarm, rule, scan, &breach)) != P2P_OK ||
+        (st = p2pi_disclosure_write(&site, &out->text)) != P2P_OK)
+        return st;
+    snprintf(out->consent, sizeof out->consent, "%s", consent.why);
+    out->refusal.status = breach.error.status;
+    snprintf(out->refusal.text, sizeof out->refusal.text, "%.*s", (int)sizeof out->refusal.text - 1, breach.warning);
+    if (breach.error.status == P2P_OK && p2p_swarm_unmasked(config->swarm) != NULL)
+        check_parameters(&site, scan, &out->refusal);
+    return P2P_OK;
+}
+
+static p2p_status
+take_config(p2p_node_config *out, p2pi_shard_rule *rule, const p2p_node_config *given)
+{
+    p2p_status st =
+        p2pi_sized_read("p2p_node_config", given, P2PI_SIZE_WITH(p2p_node_config, rank), out, sizeof *out);
+
+    if (st != P2P_OK)
+        return st;
+    if (out->swarm == NULL)
+        return p2pi_fail_null("p2p_node_disclose");
+    if (out->rank >= p2p_swarm_size(out->swarm))
+        return p2p_fail(P2P_EINVAL, "rank %zu: expected less than %zu", out->rank, p2p_swarm_size(out->swarm));
+    if ((st = p2pi_partition_check(out->swarm->values.shard.s, rule)) != P2P_OK || rule->own)
+        return st;
+    return p2p_fail(P2P_EINVAL,
+                    "a dry run does nothing with shard=%s, which gives all nodes the same file: expected shard own",
+                    out->swarm->values.shard.s);
+}
+
+p2p_status
+p2p_node_disclose(const p2p_node_config *given, p2p_disclosure *out)
+{
+    P2PI_NO_CANCEL;
+    p2p_disclosure result = { .size = sizeof result };
+    p2p_node_config config;
+    p2pi_shard_rule rule;
+    p2pi_scan *scan = NULL;
+    p2p_status st;
+
+    if (given == NULL || out == NULL)
+        return p2pi_fail_null(__func__);
+    if ((st = take_config(&config, &rule, given)) == P2P_OK &&
+        (st = p2pi_own_table_scan(&scan, config.swarm, config.rank, &rule)) == P2P_OK &&
+        (st = disclose(&config, &rule, scan, &result)) == P2P_OK)
+        st = p2pi_sized_write("p2p_disclosure", out, &result, sizeof result);
+    if (st != P2P_OK)
+        free(result.text);
+    p2pi_scan_destroy(&scan);
+    return st;
+}

@@ -1,0 +1,18 @@
+/* Describes everything that leaves a site, for the dry run and for the record. */
+#ifndef P2PI_DISCLOSURE_H
+#define P2PI_DISCLOSURE_H
+
+#include "privacy/site_limits.h"
+
+typedef struct {
+    p2p_swarm *swarm;
+    size_t rank;
+    const p2pi_shard_rule *rule;
+    const p2pi_scan *scan; /* after p2pi_site_limits_apply, and before the second pass */
+    const p2pi_site_limits *limits;
+} p2pi_site;
+
+/** The caller frees the text. P2P_ENOMEM, and the errors of p2p_swarm_topology. */
+p2p_status p2pi_disclosure_write(const p2pi_site *site, char **text);
+
+#endif

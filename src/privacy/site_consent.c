@@ -1,0 +1,76 @@
+#include "privacy/site_consent.h"
+
+#include <p2popt/masks.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Another model may use other columns of the same file. Its sums are over the same rows, unless it drops some. */
+static int
+has_other_rows(const p2pi_run_facts *now, const p2pi_run_facts *before)
+{
+    const int is_same_file = now->file[0] != '\0' && strcmp(now->file, before->file) == 0;
+
+    return now->rows != before->rows || (!is_same_file && strcmp(now->cells, before->cells) != 0);
+}
+
+/* The key `previous` begins with the size of the generation before. Later ranks are new. */
+static int
+is_new_site(const p2p_node_config *config)
+{
+    const char *previous = p2p_swarm_get(config->swarm, "previous");
+
+    return previous != NULL && previous[0] != '\0' && config->rank >= strtoull(previous, NULL, 10);
+}
+
+static void
+compare_runs(p2pi_consent *self, const p2pi_run_facts *before)
+{
+    if (has_other_rows(&self->facts, before))
+        snprintf(self->why, sizeof self->why,
+                 "the table has changed since the last run of the record (%zu rows, now %zu), so the other sites can "
+                 "compute the sums of the changed rows as the difference of the two runs",
+                 before->rows, self->facts.rows);
+    else if (self->facts.sites < before->sites)
+        snprintf(self->why, sizeof self->why,
+                 "the last run of the record had %zu sites and this one has %zu, so the difference of the two runs "
+                 "reveals the sums of the missing sites, which must agree to this",
+                 before->sites, self->facts.sites);
+}
+
+p2p_status
+p2pi_consent_find(p2pi_consent *out, const p2p_node_config *config, const p2pi_scan *scan)
+{
+    const char *unmasked = p2p_swarm_unmasked(config->swarm);
+    p2pi_run_facts before = { 0 };
+    p2p_status st;
+
+    *out = (p2pi_consent){ "", { 0 } };
+    if (config->record != NULL) {
+        p2pi_run_facts_of(&out->facts, config->swarm, scan);
+        if ((st = p2pi_site_record_last_run(config->record, config->swarm, config->rank, &before)) != P2P_OK)
+            return st;
+    }
+    if (p2p_swarm_size(config->swarm) == 1)
+        return P2P_OK;
+    if (unmasked != NULL)
+        snprintf(out->why, sizeof out->why,
+                 "the run has no masks, because %s, so the neighbours will see the column sums and the gradients or "
+                 "Hessians of this site, from which they may compute its rows",
+                 unmasked);
+    else if (is_new_site(config))
+        snprintf(out->why, sizeof out->why,
+                 "this site is new in this generation, so the earlier members can compute sums of the new sites as "
+                 "the difference of the two generations");
+    else if (before.rows > 0)
+        compare_runs(out, &before);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_consent_check(const p2pi_consent *self, const p2p_node_config *config)
+{
+    if (self->why[0] == '\0' || config->allow_unmasked)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "node %zu: %s: agree to this with --allow-unmasked; see p2popt-privacy(7)",
+                    config->rank, self->why);
+}

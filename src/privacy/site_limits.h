@@ -1,0 +1,51 @@
+/* The limits that a site sets for its own table. p2popt/privacy.h defines them, and doc/SECURITY.md has the reasons. */
+#ifndef P2PI_SITE_LIMITS_H
+#define P2PI_SITE_LIMITS_H
+
+#include "data/partition.h"
+#include "data/rare_levels.h"
+
+#include <p2popt/node.h>
+
+typedef struct {
+    size_t rows, sites;
+    p2pi_level_limit level;
+    double parameters; /* per row; INFINITY: no limit */
+} p2pi_site_limits;
+
+/**
+ * Read the limits of a config. They borrow its allow_rare. P2P_EPARSE, P2P_EINVAL.
+ *
+ * @param is_site 0: one user owns the rows of all nodes, so the default is "none".
+ */
+p2p_status p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site);
+
+/** P2P_EINVAL if the config protects an own table. Call this if the node has none. */
+p2p_status p2pi_site_limits_refuse_idle(const p2p_node_config *config);
+
+/** As p2pi_site_scan, for the table of a node. */
+p2p_status p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const p2pi_shard_rule *rule);
+
+/** A broken limit. The other sites may read the error, but not the warning. */
+typedef struct {
+    p2p_error error;
+    char warning[sizeof(p2p_error) + 64];
+} p2pi_breach;
+
+/**
+ * Check a table before anything leaves the site. Remove from its profile what must not leave, and arrange its groups.
+ *
+ * @return P2P_OK, also if there is a breach; the errors of a pass over the file.
+ */
+p2p_status p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, const p2pi_shard_rule *rule,
+                                  p2pi_scan *scan, p2pi_breach *breach);
+
+/**
+ * Check the number of parameters. P2P_EINVAL.
+ *
+ * @param data the rows for training. With masks, its schema must have the rows of all sites.
+ */
+p2p_status p2pi_site_limits_parameters(const p2pi_site_limits *self, const p2p_swarm *swarm, size_t rank,
+                                       const p2p_data *data, size_t parameters);
+
+#endif
