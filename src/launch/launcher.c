@@ -132,6 +132,8 @@ check_leftovers(void)
         return require("WORLD_SIZE", "RANK", "a start by torchrun");
     if (p2pi_variable("PMIX_NAMESPACE") != NULL)
         return require("PMIX_NAMESPACE", "PMIX_RANK", "a start by mpirun or srun --mpi=pmix");
+    if (found != NULL && strcmp(p2pi_variable(found->nodes), "1") == 0) /* such as the shell of srun --pty */
+        found = NULL;
     if (found != NULL && strcmp(found->rank, "SLURM_PROCID") == 0)
         return p2p_fail(P2P_EINVAL, "srun has started this rank without PMIx: expected srun --mpi=pmix, or the "
                                     "variables P2POPT_MEET and P2POPT_SECRET");

@@ -128,8 +128,8 @@ log_arrival(const reception *self, size_t rank, const char *address)
 
     p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s has arrived at %s, with the pair code %s", label.s,
                      endpoint, code_of(self, rank).s);
-    if (self->list.nodes > 2 && strncmp(endpoint, "tcp://", 6) == 0 && !p2pi_host_is_named(endpoint) &&
-        strstr(endpoint, address) == NULL)
+    if (!self->config->shares_secret && self->list.nodes > 2 && strncmp(endpoint, "tcp://", 6) == 0 &&
+        !p2pi_host_is_named(endpoint) && strstr(endpoint, address) == NULL)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING,
                          "%s connects from %s, so the other guests may not reach it: sites behind NAT need a relay",
                          label.s, address);

@@ -1,3 +1,10 @@
+check_PROGRAMS += check_gather
+TESTS += check_gather
+check_gather_SOURCES = %D%/check_gather.c
+check_gather_CPPFLAGS = $(unit_cppflags)
+check_gather_CFLAGS = $(unit_cflags)
+check_gather_LDADD = $(unit_ldadd)
+
 # `make check-launch` runs the real launchers. tools/setup check-all installs them.
 launcher_tests = %D%/mpirun.sh %D%/slurm.sh %D%/ssh.sh %D%/torchrun.sh
 dist_check_SCRIPTS += %D%/meeting_address.sh $(launcher_tests)

@@ -6,12 +6,13 @@
 # The port is below those that the system hands out.
 meet=localhost:$((20000 + $$ % 8000)) secret=0123456789abcdef
 
-# rank RANK NODES [OPTION]...: start a node. $pidRANK is its process.
+# rank RANK NODES [OPTION]...: start a node. $pidRANK is its process. torchrun runs within each site, and must not count.
 rank() {
     rank=$1 nodes=$2
     shift 2
     : >"$rank.log"
-    P2POPT_MEET=$meet P2POPT_SECRET=$secret P2POPT_RANK=$rank P2POPT_NODES=$nodes p2popt node "$@" >"$rank.log" 2>&1 &
+    P2POPT_MEET=$meet P2POPT_SECRET=$secret P2POPT_RANK=$rank P2POPT_NODES=$nodes \
+        RANK=0 WORLD_SIZE=8 MASTER_ADDR=localhost MASTER_PORT=9 p2popt node "$@" >"$rank.log" 2>&1 &
     eval "pid$rank=$!"
     started="$started $!"
 }
@@ -104,6 +105,7 @@ both="P2POPT_MEET=$meet P2POPT_SECRET=$secret"
 wrong_variables() {
     refused "no launcher has started" "" &&
         refused "no launcher has started" "SLURM_PROCID=0 SLURM_NTASKS=3" &&
+        refused "no launcher has started" "SLURM_PROCID=0 SLURM_STEP_NUM_TASKS=1" &&
         refused "srun has started this rank without PMIx" "SLURM_PROCID=0 SLURM_STEP_NUM_TASKS=3" &&
         refused "PMI_RANK is set, but P2POPT_MEET is not" "PMI_RANK=0 PMI_SIZE=2" &&
         refused "PMIX_RANK is set, but PMIX_NAMESPACE is not" PMIX_RANK=0 &&

@@ -37,6 +37,18 @@ c_example() {
 }
 check "the C example runs" c_example
 
-python() { ranks 3 "$PYTHON" "$SRCDIR/tests/launch/mean_of_ranks.py" && is "$(cat done-? | xargs)" "PMIx PMIx PMIx" launchers; }
-if use_python; then check "Python starts two swarms in turn" python; else skip "Python" "no package"; fi
+# python LAUNCHER [VARIABLE]...
+python() {
+    launcher=$1
+    shift
+    ranks 3 env "$@" "$PYTHON" "$SRCDIR/tests/launch/mean_of_ranks.py" &&
+        is "$(cat done-? | xargs)" "$launcher $launcher $launcher" launchers
+}
+if use_python; then
+    check "Python starts two swarms in turn" python PMIx
+    check "and also with a meeting address" python P2POPT_MEET P2POPT_MEET=localhost:$((20000 + $$ % 8000)) \
+        P2POPT_SECRET=0123456789abcdef
+else
+    skip "Python" "no package"
+fi
 plan

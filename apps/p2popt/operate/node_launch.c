@@ -284,7 +284,9 @@ node_launch_start(node_launch *self, p2p_swarm **swarm, const char **output)
         warn_of_replaced(self, given);
         st = keep_own_data(self, is_short_form);
     }
-    if (st == P2P_OK && self->place.rank == 0)
+    if (st == P2P_OK && self->place.rank == 0 && p2p_swarm_size(self->swarm) == 1)
+        fputs("p2popt node: warning: the launcher has started only one rank\n", stderr);
+    else if (st == P2P_OK && self->place.rank == 0)
         terminal_line(stderr, "p2popt node: %zu ranks have met through %s; rank 0 listens at %s",
                       p2p_swarm_size(self->swarm), self->launcher.name, p2p_swarm_endpoint(self->swarm, 0));
     *output = short_form_output(&self->table, *output);
