@@ -50,6 +50,8 @@ reason_to_send(const p2pi_machine *self)
 
     if (self->given.is_unreadable)
         return unreadable;
+    if (self->node.masked && status != P2P_OK && self->failed.bye != NULL) /* this bye may overtake the first one */
+        return self->failed.bye->reason;
     if (self->node.masked && status != P2P_OK && status != P2P_ETIMEDOUT && !is_refusal)
         return "it has failed; its own error has the details";
     return p2pi_machine_look(self).message;
