@@ -118,6 +118,9 @@ report_cells(p2pi_guesses *out, const p2pi_table *table)
     if (c->dropped > 0)
         p2pi_guess(out, "%zu of %zu rows %s dropped for a missing value", c->dropped, c->rows,
                    c->dropped == 1 ? "is" : "are");
+    if (c->weightless > 0)
+        p2pi_guess(out, "%zu of %zu rows %s left out for a weight or trials of 0", c->weightless, c->rows,
+                   c->weightless == 1 ? "is" : "are");
     if (c->gaps > 0)
         p2pi_guess(out, "%zu missing value%s: a number becomes the mean of its column, a category gets no level",
                    c->gaps, p2pi_plural(c->gaps));

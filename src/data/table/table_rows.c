@@ -142,6 +142,26 @@ is_dropped(const p2pi_table *self, const p2pi_cells *row)
     return roles->site != P2PI_NO_COLUMN && p2pi_table_is_missing(self, row, roles->site);
 }
 
+static int
+is_zero(const p2pi_cells *row, size_t k)
+{
+    double value;
+
+    if (k == P2PI_NO_COLUMN)
+        return 0;
+    return row->texts[k] == NULL ? row->numbers[k] == 0 : p2pi_cell_number(row->texts[k], &value) && value == 0;
+}
+
+/* Such a row is in no loss. It must not count for the limits of a site, or remain in the sums of the columns. */
+static int
+is_weightless(const p2pi_table *self, const p2pi_cells *row)
+{
+    const p2pi_roles *roles = &self->roles;
+
+    return roles->has_auxiliary && (is_zero(row, roles->auxiliary[P2PI_WEIGHTS]) ||
+                                    (is_zero(row, roles->auxiliary[P2PI_TRIALS]) && is_zero(row, roles->used[0])));
+}
+
 static p2p_status
 read_value(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
 {
@@ -223,6 +243,10 @@ read_row(void *user, const p2pi_cells *row)
     self->counts.rows++;
     if (is_dropped(self, row)) {
         self->counts.dropped++;
+        return P2P_OK;
+    }
+    if (is_weightless(self, row)) {
+        self->counts.weightless++;
         return P2P_OK;
     }
     values[0] = NAN;

@@ -11,6 +11,7 @@ typedef enum { P2PI_NO_POINTS, P2PI_MAYBE_THOUSANDS, P2PI_SURE_POINTS } p2pi_poi
 /** Findings of the last pass. */
 typedef struct {
     size_t rows, dropped; /* rows includes the dropped rows */
+    size_t weightless;    /* further rows that are left out, because their weight or their trials are 0 */
     size_t gaps;          /* missing features of the other rows */
     size_t point, comma;  /* first row with this decimal mark; 0: none */
     int sure_comma;       /* a comma cannot be a separator of thousands */

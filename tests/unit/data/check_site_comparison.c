@@ -156,6 +156,11 @@ static const struct {
     { "csv:label=y:f", "y,x\n0,0\n0,0\n0,0\n0,7.5\n0,2.5\n", NULL, "\"x\"", "the set of values other than 0" },
     { "csv:label=y:f", "y,x\n0,0\n0,0\n0,0\n0,1\n0,2\n0,3\n", NULL, "", "" },
     { "csv:label=y:f", "y,x\n0,0\n0,0\n0,0\n", NULL, "", "" },
+    { "csv:label=y,weight=w:f", "y,x,w\n0,a,1\n0,a,1\n0,a,1\n0,b,1\n0,b,0\n0,b,0\n", NULL, "\"x\"",
+      "the level \"b\"" },
+    { "csv:label=y,weight=w:f", "y,x,w\n0,a,1\n0,a,1\n0,a,1\n0,a,9\n", NULL, "\"w\"", "the set of unusual values" },
+    { "csv:label=y,exposure=w:f", "y,x,w\n0,a,1\n0,a,1\n0,a,1\n0,a,9\n", NULL, "\"w\"", "the set of unusual values" },
+    { "csv:label=y,weight=w:f", "y,x,w\n0,a,1\n0,a,1\n0,a,1\n0,a,9\n", "w", "", "" },
     { "csv:label=y,missing=mean:f", "y,x\n0,4.5\n0,\n0,\n0,\n", NULL, "\"x\"", "the value 4.5" },
 };
 
