@@ -228,8 +228,11 @@ choose_problem(chooser *self)
     const int is_code = !c->has_fraction && distinct <= CLASSES_MAX && 2 * distinct < self->survey.rows;
     const char *name = distinct == 2 ? "logistic" : is_text(self, 0) || is_code ? "softmax" : "least-squares";
 
-    snprintf(self->choice.problem_spec.s, P2P_TEXT_MAX, "%s%s", name,
-             strcmp(name, "softmax") == 0 ? ":lambda=0.001" : "");
+    if (self->rule.folds > 0) /* the cross-validation chooses the penalty */
+        strcpy(self->choice.problem_spec.s, strcmp(name, "least-squares") == 0 ? "ridge" : name);
+    else
+        snprintf(self->choice.problem_spec.s, P2P_TEXT_MAX, "%s%s", name,
+                 strcmp(name, "softmax") == 0 ? ":lambda=0.001" : "");
     EXPLAIN(self, "label %s has ", p2pi_survey_title(&self->survey, 0).s);
     if (strcmp(name, "least-squares") == 0)
         EXPLAIN(self, "numbers, so the model is linear regression");
