@@ -35,8 +35,9 @@ static const char *
 further_need(const char *method)
 {
     static const char *const needs[][2] = {
-        { "newton", "Hessian" }, { "fednl", "Hessian" },    { "dcgd+", "matrix" },        { "diana+", "matrix" },
-        { "adiana+", "matrix" }, { "variance", "samples" }, { "dasha-sync-mvr", "rows" },
+        { "newton", "Hessian" },   { "proximal-newton", "Hessian" }, { "fednl", "Hessian" },
+        { "dcgd+", "matrix" },     { "diana+", "matrix" },           { "adiana+", "matrix" },
+        { "variance", "samples" }, { "dasha-sync-mvr", "rows" },
     };
 
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++)

@@ -1,0 +1,310 @@
+/*
+ * The proximal Newton method with damping. In each round, the nodes add up their values, gradients and Hessians at a
+ * trial point y. If F = f + psi has fallen there, y becomes x. The next trial point is
+ *
+ *     y = argmin_z  g'(z - x) + (z - x)'(H + tau I)(z - x) / 2 + psi(z)
+ *
+ * Each node solves this problem by FISTA with restarts, without messages. The damping tau falls if F has followed this
+ * model, and rises if it has not.
+ *
+ * Sources: Lee, Sun, Saunders, "Proximal Newton-type methods", SIAM J. Optim. 24(3), 2014, arXiv:1206.1623; the damping
+ * is that of Levenberg and Marquardt.
+ */
+#include "method/automatic.h"
+#include "method/matrices.h"
+
+#include <float.h>
+#include <lapacke.h>
+#include <string.h>
+
+enum { DIM_MAX = 1024, INNER_MAX = 20000, INNER_LEAST = 200 };
+static const double inner_products = 1e8; /* multiplications for one trial point */
+static const double invisible = 1e-13;    /* a smaller relative change of F may be a rounding error */
+
+typedef struct {
+    p2p_method_options options;
+    p2p_collective *sum;
+    size_t dim, packed;
+    p2p_vec message;  /* f, g, the upper triangle of H by rows, and a mark for each node */
+    p2p_vec g, H, y;  /* g and H are of x */
+    double value;     /* F(x) */
+    double damping;   /* 0: there is no x yet */
+    double predicted; /* F(x) - F(y) in the model */
+    double length;    /* of the previous step */
+    p2p_vec matrix, work, z, next;
+    p2p_conclusion conclusion;
+} proximal_newton;
+
+/* ---- the model of f at x */
+
+/* out = g + (H + tau I)(z - x). */
+static void
+model_gradient(const proximal_newton *self, const double *x, const double *z, double *out)
+{
+    const double *g = self->g.data, *row = self->H.data;
+
+    for (size_t i = 0; i < self->dim; i++, row += self->dim) {
+        out[i] = g[i] + self->damping * (z[i] - x[i]);
+        for (size_t j = 0; j < self->dim; j++)
+            out[i] += row[j] * (z[j] - x[j]);
+    }
+}
+
+static p2p_status
+find_spectrum(proximal_newton *self, double *least, double *largest)
+{
+    const lapack_int d = (lapack_int)self->dim;
+    double *values = self->z.data;
+
+    p2p_vec_copy(self->matrix, p2p_view_of(self->H));
+    if (LAPACKE_dsyev_work(LAPACK_COL_MAJOR, 'N', 'U', d, self->matrix.data, d, values, self->work.data, 3 * d) != 0)
+        return p2p_fail(P2P_EDIVERGED, "the Hessian has no eigenvalues");
+    *largest = fmax(values[d - 1], 0);
+    *least = values[0] - 4 * d * DBL_EPSILON * *largest;
+    return P2P_OK;
+}
+
+/* One step of FISTA. Returns its length. The momentum restarts if it points uphill (O'Donoghue and Candes, 2015). */
+static double
+extrapolate(proximal_newton *self, double *age)
+{
+    double *y = self->y.data, *z = self->z.data, *next = self->next.data;
+    const double length = p2p_vec_distance(p2p_view_of(self->next), p2p_view_of(self->y));
+    double uphill = 0;
+
+    for (size_t i = 0; i < self->dim; i++)
+        uphill += (z[i] - next[i]) * (next[i] - y[i]);
+    *age = uphill > 0 ? 0 : *age + 1;
+    for (size_t i = 0; i < self->dim; i++) {
+        z[i] = next[i] + *age / (*age + 3) * (next[i] - y[i]);
+        y[i] = next[i];
+    }
+    return length;
+}
+
+static p2p_status
+find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
+{
+    const double limit = fmin(fmax(inner_products / (double)(self->dim * self->dim), INNER_LEAST), INNER_MAX);
+    p2p_status st = P2P_OK;
+    double age = 0;
+
+    p2p_vec_copy(self->y, p2p_view_of(m->x));
+    p2p_vec_copy(self->z, p2p_view_of(m->x));
+    for (int k = 0; k < limit && st == P2P_OK; k++) {
+        model_gradient(self, m->x.data, self->z.data, self->next.data);
+        p2p_vec_combine(self->next, 1, p2p_view_of(self->z), -1 / smoothness, p2p_view_of(self->next));
+        st = p2p_problem_prox(m->problem, 1 / smoothness, self->next);
+        if (extrapolate(self, &age) <= DBL_EPSILON / 4 * p2p_vec_norm2(p2p_view_of(self->y)))
+            break;
+    }
+    return st;
+}
+
+/* *fall = psi(x) - psi(z) - slope'(z - x). It overwrites z. */
+static p2p_status
+linear_fall(p2p_context *m, p2p_view slope, p2p_vec z, double *fall)
+{
+    double before = 0, after = 0;
+    p2p_status st = p2p_problem_regulariser(m->problem, p2p_view_of(m->x), &before);
+
+    if (st == P2P_OK)
+        st = p2p_problem_regulariser(m->problem, p2p_view_of(z), &after);
+    p2p_vec_axpy(z, -1, p2p_view_of(m->x));
+    *fall = before - after - p2p_vec_dot(slope, p2p_view_of(z));
+    return st;
+}
+
+/* The slope of a quadratic between two points is that at their middle. */
+static p2p_status
+predict(proximal_newton *self, p2p_context *m)
+{
+    p2p_vec_combine(self->z, 0.5, p2p_view_of(m->x), 0.5, p2p_view_of(self->y));
+    model_gradient(self, m->x.data, self->z.data, self->next.data);
+    p2p_vec_copy(self->z, p2p_view_of(self->y));
+    return linear_fall(m, p2p_view_of(self->next), self->z, &self->predicted);
+}
+
+/* ---- the end */
+
+static int
+is_at_rounding(const proximal_newton *self)
+{
+    return self->predicted <= invisible * fabs(self->value);
+}
+
+/* The bound of problem/bound.h. H is that of x, which is close enough to the solution once the steps are invisible. */
+static p2p_status
+find_bound(proximal_newton *self, p2p_context *m, double convexity)
+{
+    double fall = NAN;
+    p2p_status st;
+
+    p2p_vec_combine(self->z, 1, p2p_view_of(m->x), -1 / convexity, p2p_view_of(self->g));
+    if ((st = p2p_problem_prox(m->problem, 1 / convexity, self->z)) != P2P_OK ||
+        (st = linear_fall(m, p2p_view_of(self->g), self->z, &fall)) != P2P_OK)
+        return st;
+    self->conclusion.bound = fabs(fall - convexity / 2 * pow(p2p_vec_norm2(p2p_view_of(self->z)), 2));
+    return P2P_OK;
+}
+
+static void
+conclude(const void *instance, p2p_conclusion *out)
+{
+    const proximal_newton *self = instance;
+
+    if (self->conclusion.nodes > 0)
+        *out = self->conclusion;
+}
+
+/* ---- a round */
+
+static p2p_status
+send(void *instance, p2p_context *m)
+{
+    proximal_newton *self = instance;
+    const p2p_view y = p2p_view_of(self->damping > 0 ? self->y : m->x);
+    double *out = self->message.data, *upper = out + 1 + self->dim;
+    const double *H = self->matrix.data;
+    p2p_status st;
+
+    p2p_vec_zero(self->message);
+    if ((st = p2p_problem_value(m->problem, y, NULL, 0, out)) != P2P_OK ||
+        (st = p2p_problem_grad(m->problem, y, NULL, 0, (p2p_vec){ out + 1, self->dim, P2P_F64 })) != P2P_OK ||
+        (st = p2p_problem_hessian(m->problem, y, self->matrix.data)) != P2P_OK)
+        return st;
+    for (size_t i = 0; i < self->dim; i++)
+        for (size_t j = i; j < self->dim; j++)
+            *upper++ = H[i * self->dim + j];
+    upper[m->setting->rank] = 1;
+    return p2p_send(m, self->sum, p2p_view_of(self->message));
+}
+
+static void
+move(proximal_newton *self, p2p_context *m, double value)
+{
+    const double *mean = self->message.data, *upper = mean + 1 + self->dim;
+    double *H = self->H.data;
+
+    p2p_vec_copy(m->x, p2p_view_of(self->y));
+    memcpy(self->g.data, mean + 1, self->dim * sizeof *mean);
+    for (size_t i = 0; i < self->dim; i++)
+        for (size_t j = i; j < self->dim; j++)
+            H[i * self->dim + j] = H[j * self->dim + i] = *upper++;
+    self->value = value;
+}
+
+/* *ratio = the fall of F over its prediction. */
+static p2p_status
+judge_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
+{
+    double value = 0;
+    p2p_status st;
+
+    if (self->damping == 0)
+        p2p_vec_copy(self->y, p2p_view_of(m->x));
+    st = p2p_problem_regulariser(m->problem, p2p_view_of(self->y), &value);
+    value += p2p_vec_get(p2p_view_of(self->message), 0);
+    *ratio = self->damping == 0 || is_at_rounding(self) ? 1 : (self->value - value) / self->predicted;
+    if (*ratio > 0)
+        move(self, m, value);
+    return st;
+}
+
+/* The Hessian of a loss with linear pieces can be 0. */
+static void
+adapt_damping(proximal_newton *self, double ratio, double largest)
+{
+    const double scale = fmax(fmax(largest, p2p_vec_norm2(p2p_view_of(self->g))), 1e-100);
+
+    if (self->damping == 0)
+        self->damping = 1e-3 * scale;
+    else if (ratio < 0.25)
+        self->damping = fmax(10 * self->damping, 1e-8 * scale);
+    else if (ratio > 0.75)
+        self->damping = fmax(self->damping / 10, DBL_EPSILON * scale);
+}
+
+static size_t
+count_marks(const proximal_newton *self)
+{
+    size_t nodes = 0;
+
+    for (size_t i = 1 + self->dim + self->packed; i < self->message.dim; i++)
+        nodes += p2p_vec_get(p2p_view_of(self->message), i) != 0;
+    return nodes;
+}
+
+static p2p_status
+receive(void *instance, p2p_context *m)
+{
+    proximal_newton *self = instance;
+    const double before = self->length;
+    double ratio, least = 0, largest = 0;
+    p2p_status st;
+
+    if ((st = p2p_receive(m, self->sum, self->message)) != P2P_OK ||
+        (st = judge_trial_point(self, m, &ratio)) != P2P_OK || (st = find_spectrum(self, &least, &largest)) != P2P_OK)
+        return st;
+    adapt_damping(self, ratio, largest);
+    if ((st = find_trial_point(self, m, largest + self->damping)) != P2P_OK || (st = predict(self, m)) != P2P_OK)
+        return st;
+    self->length = p2p_vec_distance(p2p_view_of(self->y), p2p_view_of(m->x));
+    self->conclusion = (p2p_conclusion){ .bound = NAN, .value = self->value, .nodes = count_marks(self) };
+    if (ratio <= 0 || !is_at_rounding(self) || least <= 0 || self->conclusion.nodes < m->setting->nodes)
+        return P2P_OK;
+    self->conclusion.converged = self->length == 0 || self->length > before / 2;
+    return find_bound(self, m, least);
+}
+
+/* ---- start */
+
+static p2p_status
+make_state(proximal_newton *self, p2p_context *m)
+{
+    const size_t d = self->dim;
+    p2p_status st;
+
+    if ((st = p2p_vector(m, "g", P2P_COMMON, d, &self->g)) != P2P_OK ||
+        (st = p2p_vector(m, "H", P2P_COMMON, d * d, &self->H)) != P2P_OK ||
+        (st = p2p_vector(m, "y", P2P_COMMON, d, &self->y)) != P2P_OK ||
+        (st = p2p_number(m, "value", P2P_COMMON, &self->value)) != P2P_OK ||
+        (st = p2p_number(m, "damping", P2P_COMMON, &self->damping)) != P2P_OK ||
+        (st = p2p_number(m, "predicted", P2P_COMMON, &self->predicted)) != P2P_OK ||
+        (st = p2p_number(m, "length", P2P_COMMON, &self->length)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, d * d, &self->matrix)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, 3 * d, &self->work)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, d, &self->z)) != P2P_OK)
+        return st;
+    return p2p_vector(m, NULL, P2P_SCRATCH, d, &self->next);
+}
+
+static p2p_status
+start(void *instance, p2p_context *m)
+{
+    proximal_newton *self = instance;
+    p2p_collective_config config = { .route = P2P_ALL_REDUCE, .compressor = "identity", .flags = P2P_SUM_ONLY };
+    p2p_status st;
+
+    if (m->setting->type != P2P_F64)
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": dtype f32: expected f64 for its Hessians", m->setting->method);
+    self->dim = m->setting->dim;
+    self->packed = self->dim * (self->dim + 1) / 2;
+    config.dim = 1 + self->dim + self->packed + m->setting->nodes;
+    if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK || (st = p2pi_need_all_samples(m)) != P2P_OK ||
+        (st = p2p_open(m, &self->sum, &config)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, config.dim, &self->message)) != P2P_OK ||
+        (st = make_state(self, m)) != P2P_OK)
+        return st;
+    return p2p_problem_hessian(m->problem, p2p_view_of(m->x), self->matrix.data); /* a program may have none */
+}
+
+/* ---- the tables */
+
+static const p2p_stage stages[] = { { .send = send, .receive = receive } };
+static const p2p_option options[] = { P2PI_END };
+
+P2PI_METHOD(proximal_newton, proximal_newton, sum, "proximal-newton",
+            "damped Newton method on summed Hessians, also with a 1-norm or a set", "arXiv:1206.1623", options,
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_SUMS, .start = start, P2PI_STAGES(stages),
+            .compressor = "identity", .conclude = conclude);
