@@ -2,6 +2,7 @@
 #include "base/host.h"
 #include "base/sized.h"
 #include "base/text.h"
+#include "choose/masked_choice.h"
 #include "choose/ranking.h"
 #include "choose/tolerant_choice.h"
 #include "swarm/tolerate.h"
@@ -12,6 +13,7 @@
 #include <string.h>
 
 enum { USUAL_ROUNDS = 1000, ROUNDS_MAX = 1000000, REPORTS = 100, REPORT_EVERY_MAX = 100, DAY = 86400 };
+enum { MASKED_ROUNDS = 200 };
 
 typedef struct {
     p2pi_situation situation;
@@ -250,9 +252,33 @@ choose_newton(decision *self)
     return self->status;
 }
 
+/* A problem may have no bound. Its run then ends long after the rounds have stopped changing the model. */
+static p2p_status
+choose_masked(decision *self, const char *method, double seconds)
+{
+    self->situation.choice.reason[0] = '\0';
+    set(self, "method", method);
+    if (p2pi_situation_topology_is_free(&self->situation))
+        set(self, "topology", "complete");
+    self->best->cost.dense_hop = self->situation.links.latency + seconds;
+    set_timeouts(self);
+    if (!is_given(self, "rounds")) {
+        set(self, "tolerance", "auto");
+        set_number(self, "rounds", MASKED_ROUNDS);
+        set(self, "report-every", "1");
+    }
+    EXPLAIN(self, ", because it has masks: the sites see only sums over all sites");
+    return self->status;
+}
+
 static p2p_status
 choose(decision *self)
 {
+    double seconds;
+    const char *masked = p2pi_masked_choice(self->swarm, &self->situation, &seconds);
+
+    if (masked != NULL)
+        return choose_masked(self, masked, seconds);
     if (has(self, P2PI_IF_TOLERATE))
         return choose_tolerant(self);
     return suits_newton(self) ? choose_newton(self) : choose_fastest(self);

@@ -107,7 +107,7 @@ check "the description cannot allow them" names text=patient
 rare_level() {
     tables 'if (j == 0) sex = "diverse"' && swarm logistic && is "$ends" 111 statuses &&
         all_said 'node 1: column "sex" has a level' && ! grep diverse 0.err 2.err &&
-        swarm logistic --allow-rare sex && is "$ends" 000 statuses && said 0/out/model.json sex=diverse
+        swarm logistic:lambda=0.01 --allow-rare sex && is "$ends" 000 statuses && said 0/out/model.json sex=diverse
 }
 check "one rare level ends all sites, unless its operator allows it" rare_level
 
