@@ -26,6 +26,7 @@
 #include "web/swarm_poll.h"
 
 #include <math.h>
+#include <p2popt/masks.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -114,6 +115,16 @@ catch_signals(const node_run *run)
     sigprocmask(SIG_UNBLOCK, &mask, NULL);
 }
 
+/* The page of a masked run may be shown to other sites, so it has no values of this site alone. */
+static void
+keep_pooled_values(json_t *line, const p2p_health *health)
+{
+    json_object_set_new(line, "value", json_number(health->value));
+    json_object_del(line, "accuracy");
+    json_object_del(line, "validation_value");
+    json_object_del(line, "validation_accuracy");
+}
+
 static void
 write_metrics(node_run *run, const p2p_report *r)
 {
@@ -136,6 +147,8 @@ write_metrics(node_run *run, const p2p_report *r)
         fputc('\n', run->metrics.stream);
         fflush(run->metrics.stream);
     }
+    if (p2p_swarm_unmasked(run->swarm) == NULL)
+        keep_pooled_values(line, &health);
     dashboard_point(run->page.board, line);
 }
 

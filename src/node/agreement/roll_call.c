@@ -127,10 +127,11 @@ read_entries(const double *entries, void *bytes, size_t len)
 static p2p_status
 refuse_change(const p2pi_roll_call *self)
 {
-    return p2p_fail(P2P_EREFUSED,
-                    "node %u: its table has changed since this masked run began, and the next sum would reveal the "
-                    "difference: restore the table, or start all sites again",
-                    self->node->rank);
+    return p2p_fail(
+        P2P_EREFUSED,
+        "node %u: its table or its key has changed since this masked run began, and the next sum would reveal the "
+        "difference: restore the table, or start all sites again",
+        self->node->rank);
 }
 
 static void

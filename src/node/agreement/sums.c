@@ -200,10 +200,13 @@ conclude(p2pi_sums *self, const uint64_t *total)
 
 /* ---- sending */
 
+/* A handshake that is being repeated does not interrupt the sums. */
 static int
 is_connected(const p2pi_sums *self, size_t i)
 {
-    return self->node->sessions[i].greeted && self->node->sessions[i].welcomed;
+    const p2pi_session *s = &self->node->sessions[i];
+
+    return s->greeted && (s->welcomed || s->welcomer == s->number);
 }
 
 /* Add the status of this node to a message, and send it. A message that the link does not take counts as lost. */

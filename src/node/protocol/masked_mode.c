@@ -200,6 +200,16 @@ ends_run(const p2pi_machine *self, const p2pi_bye *bye)
            (bye->status != P2P_OK && self->node.phase < P2PI_RUNNING && !p2pi_sums_has_replayed(self->sums));
 }
 
+/* A bye has no details. If a sum has caused the error, this node soon gets that sum, and finds the error itself. */
+static void
+follow_failure(p2pi_machine *self)
+{
+    const double delay = p2pi_sums_number(self->sums) > 0 ? self->node.values->round_timeout / 4 : 0;
+
+    if (self->failed.bye != NULL && self->node.now >= self->failed.at + delay)
+        p2pi_ending_ok(self, p2pi_ending_failure_of(self->failed.bye, self->failed.sender));
+}
+
 p2pi_change
 p2pi_masked_mode_bye(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -213,23 +223,23 @@ p2pi_masked_mode_bye(p2pi_machine *self, p2pi_node_message *message)
         *self->failed.bye = bye;
         self->failed.sender = message->header.sender;
         self->failed.at = self->node.now;
-        p2pi_masked_mode_review(self);
+        follow_failure(self);
     } else if (bye.end == P2P_END_STOPPED)
         p2pi_machine_stop(self, self->node.now);
     return P2PI_NO_CHANGE;
 }
 
-/* A bye has no details. If a sum has caused the error, this node soon gets that sum, and finds the error itself. */
+/* A delayed hello can replace the live session of a neighbour by an old one. Only a new handshake repairs this. */
 void
 p2pi_masked_mode_review(p2pi_machine *self)
 {
-    double delay;
+    const p2pi_node_state *node = &self->node;
 
-    if (self->failed.bye == NULL)
-        return;
-    delay = p2pi_sums_number(self->sums) > 0 ? self->node.values->round_timeout / 4 : 0;
-    if (self->node.now >= self->failed.at + delay)
-        p2pi_ending_ok(self, p2pi_ending_failure_of(self->failed.bye, self->failed.sender));
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->now - fmax(p2pi_failure_detector_received_at(self->failure_detector, i), self->clock.started) >
+            node->values->round_timeout)
+            p2pi_handshake_greet_again(self->handshake, i);
+    follow_failure(self);
 }
 
 static void

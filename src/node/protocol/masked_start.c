@@ -182,20 +182,33 @@ fill_warnings(p2pi_machine *self, double *share)
     return st;
 }
 
+/* A site cannot see whether the other sites are constant too. If most are, the column only names the sites. */
+static int
+names_sites(const double *column, size_t sites, size_t stride)
+{
+    size_t constant = 0;
+
+    for (size_t rank = 0; rank < sites; rank++)
+        constant += column[rank * stride] == 1 + P2PI_DIFFERS_CONSTANT;
+    return 2 * constant > sites;
+}
+
 static p2p_status
 use_warnings(p2pi_machine *self, const double *sums)
 {
     const p2pi_profile *pool = self->pooling.pool;
+    const size_t sites = p2p_swarm_size(self->node.swarm);
     p2pi_differences all = { 0 };
     p2p_status st;
 
-    for (uint32_t rank = 0; rank < p2p_swarm_size(self->node.swarm); rank++)
-        for (uint32_t column = 0; column < pool->count; column++, sums++)
-            if (*sums >= 1 && *sums <= P2PI_DIFFERS_NOT) {
-                const uint32_t kind = (uint32_t)*sums - 1;
+    for (uint32_t column = 0; column < pool->count; column++)
+        for (uint32_t rank = 0; rank < sites; rank++) {
+            const double entry = sums[rank * pool->count + column];
+            const uint32_t kind = entry >= 1 && entry <= P2PI_DIFFERS_NOT ? (uint32_t)entry - 1 : P2PI_DIFFERS_NOT;
 
+            if (kind != P2PI_DIFFERS_NOT && !names_sites(sums + column, sites, pool->count))
                 p2pi_differences_add(&all, (p2pi_difference){ column, kind, kind == P2PI_DIFFERS_GROUPS ? 0 : rank });
-            }
+        }
     st = p2pi_column_statistics_set(self->column_statistics, pool, self->pooling.rows, &all);
     return st == P2P_OK ? p2pi_loading_read(self) : st;
 }

@@ -158,6 +158,10 @@ p2pi_recording_health(p2pi_machine *self)
         g->node.residual = p2pi_verdict_of(self).bound;
         g->node.bits_sent = p2pi_engine_counts(self->engine).bits - 8 * traffic.saved;
     }
+    if (self->node.masked && self->engine != NULL) {
+        g->node.value = p2pi_engine_conclusion(self->engine).value;
+        g->node.value_round = self->node.round;
+    }
     for (size_t i = 0; i < self->node.near.degree; i++)
         describe(self, i, &g->neighbours[i]);
     describe_shares(self, g);

@@ -107,7 +107,8 @@ p2pi_machine_tick(p2pi_machine *self, double now)
         tick_before_rounds(self);
     else
         self->mode->tick(self);
-    p2pi_masked_mode_review(self);
+    if (self->node.masked && self->node.phase != P2PI_ENDED)
+        p2pi_masked_mode_review(self);
     p2pi_ending_review(self);
     p2pi_waits_log(self);
     p2pi_recording_health(self);
