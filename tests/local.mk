@@ -77,6 +77,7 @@ once = \
 	%D%/swarm/status.sh \
 	%D%/swarm/daemon.sh \
 	%D%/swarm/endings.sh \
+	%D%/swarm/masked_runs.sh \
 	%D%/swarm/own_data.sh \
 	%D%/swarm/admit.sh \
 	%D%/swarm/names.sh \

@@ -2,17 +2,23 @@ world_sources = %D%/episode.c %D%/episode.h %D%/faults.c %D%/faults.h %D%/invari
 	%D%/scratch_folder.c %D%/scratch_folder.h %D%/world.c %D%/world.h
 world_ldflags = $(AM_LDFLAGS) -Wl,--wrap=fsync,--wrap=p2pi_checkpoint_save
 
-check_PROGRAMS += check_hospitals simulation
-TESTS += check_hospitals
+check_PROGRAMS += check_hospitals check_masks simulation
+TESTS += check_hospitals check_masks
 check_hospitals_SOURCES = %D%/check_hospitals.c $(world_sources)
 check_hospitals_CPPFLAGS = $(unit_cppflags)
 check_hospitals_CFLAGS = $(unit_cflags)
 check_hospitals_LDADD = $(unit_ldadd)
 check_hospitals_LDFLAGS = $(world_ldflags)
+check_masks_SOURCES = %D%/check_masks.c %D%/cluster.c %D%/cluster.h %D%/random_choice.h
+check_masks_CPPFLAGS = $(unit_cppflags)
+check_masks_CFLAGS = $(unit_cflags)
+check_masks_LDADD = $(unit_ldadd)
+check_masks_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=crypto_stream_chacha20
 simulation_SOURCES = %D%/simulate.c $(world_sources) \
 	%D%/cluster.c %D%/cluster.h %D%/fleet_study.c %D%/model_check.c %D%/model_check.h %D%/program_study.c \
-	%D%/random_choice.h %D%/site_tables.c %D%/site_tables.h %D%/table_study.c \
+	%D%/masked_study.c %D%/random_choice.h %D%/site_tables.c %D%/site_tables.h %D%/table_study.c \
 	apps/p2popt/operate/node_model.c apps/p2popt/run/failed_sites.c apps/p2popt/run/model_output.c \
+	apps/p2popt/run/coefficient_table.c \
 	apps/p2popt/run/last_model.c apps/p2popt/run/site_shares.c apps/p2popt/common/terminal.c apps/p2popt/run/slow_run.c
 simulation_CPPFLAGS = $(AM_CPPFLAGS) $(tool_cppflags)
 simulation_LDADD = libcore.la $(JANSSON_LIBS)

@@ -1,11 +1,11 @@
 /*
- * Random episodes, one for each seed from SEED on. Each has a run with faults (world.h) and three studies (cluster.h).
+ * Random episodes, one for each seed from SEED on. Each has a run with faults (world.h) and four studies (cluster.h).
  * `make simulate` passes these variables of the environment:
  *
  *     SEED      first seed. Default: a new one
  *     EPISODES  number of episodes. A single episode prints its log. Default: no limit
  *     DURATION  seconds after which no further episode begins. Default: 120, or no limit with EPISODES
- *     PART      runs only this part of an episode: faults, tables, programs or fleet
+ *     PART      runs only this part of an episode: faults, tables, programs, fleet or masks
  *     METHOD    replaces the drawn method, as "METHOD COMPRESSOR TOPOLOGY"
  *     SPEEDUP   rounds per minute. 40 tries more seeds in the same time, and fewer years. Default: 1
  *     COMMIT    name of the sources, for the report of a failure
@@ -193,7 +193,7 @@ passes(uint64_t seed, int verbose, tally *total)
     return (!is_chosen("faults") || survives_faults(seed, verbose, total)) &&
            passes_study("tables", table_study, seed, verbose) &&
            passes_study("programs", program_study, seed, verbose) &&
-           passes_study("fleet", fleet_study, seed, verbose);
+           passes_study("fleet", fleet_study, seed, verbose) && passes_study("masks", masked_study, seed, verbose);
 }
 
 /* Years are counted in rounds of one minute, so time in which the sites only wait adds nothing. */
@@ -218,8 +218,9 @@ main(void)
     tally total = { 0 };
     int failures = 0;
 
-    if (!is_chosen("faults") && !is_chosen("tables") && !is_chosen("programs") && !is_chosen("fleet")) {
-        fprintf(stderr, "simulate: PART=%s: expected faults, tables, programs or fleet\n", getenv("PART"));
+    if (!is_chosen("faults") && !is_chosen("tables") && !is_chosen("programs") && !is_chosen("fleet") &&
+        !is_chosen("masks")) {
+        fprintf(stderr, "simulate: PART=%s: expected faults, tables, programs, fleet or masks\n", getenv("PART"));
         return 2;
     }
     printf("# make simulate SEED=%llu, commit %s\n", first, setting("COMMIT", "unknown"));
