@@ -7,6 +7,7 @@ python_modules = \
 	%D%/p2popt/_swarm_run.py \
 	%D%/p2popt/_units.py \
 	%D%/p2popt/aggregator.py \
+	%D%/p2popt/coefficients.py \
 	%D%/p2popt/compressor.py \
 	%D%/p2popt/errors.py \
 	%D%/p2popt/model.py \

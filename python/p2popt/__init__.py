@@ -7,6 +7,7 @@ imported separately. The manual pages p2popt-python(7) and p2popt-numpy(7) have 
 from ._launch import launcher
 from ._library import __version__
 from .aggregator import Aggregator, aggregate
+from .coefficients import Statistics, Term
 from .compressor import Compressor, compress
 from .errors import Diverged, Error, InvalidArgument, NotSupported, ProtocolError, Refused, RunEnded, Timeout
 from .model import Model, load_model
@@ -32,7 +33,9 @@ __all__ = [
     "Result",
     "RunEnded",
     "Simulation",
+    "Statistics",
     "Swarm",
+    "Term",
     "Timeout",
     "ToleranceWarning",
     "Topology",

@@ -11,6 +11,7 @@ import numpy as np
 
 from ._data import column_names, data_set
 from ._library import ffi, lib, text
+from .coefficients import Statistics
 from .errors import InvalidArgument, NotSupported, check, new
 
 _KINDS = {getattr(lib, f"P2P_MODEL_{kind.upper()}"): kind for kind in ("none", "linear", "relu", "tanh", "rvfl")}
@@ -86,6 +87,12 @@ class Model:
         """The constant of a linear model, with the shape of a coefficient."""
         b = self._linear()[1]
         return b.item() if len(b) == 1 else b
+
+    @property
+    def statistics(self) -> Statistics | None:
+        """The table of coefficients of a linear, logistic, Poisson or Cox regression. None: another model."""
+        table = lib.p2p_model_statistics(self._handle)
+        return Statistics(table) if table else None
 
     def predict(self, rows: Any) -> np.ndarray:
         """Return the class of each row, or the value of a regression, with shape (n,)."""

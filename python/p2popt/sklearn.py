@@ -12,9 +12,14 @@ The objectives are those of the classes with the same names in sklearn.linear_mo
     random_state: seed of random compressors and graphs.
 
 `fit` sets coef_, intercept_, n_iter_ (rounds) and bits_ (payload per node). Its errors are those of `p2popt.solve`.
+
+LogisticRegression(C=math.inf) of two classes and Ridge(alpha=0) have no penalty. Their statistics_ is the table of
+coefficients, a `p2popt.Statistics` with standard errors and p-values. With a penalty it is None.
 """
 
 import dataclasses
+import math
+import sys
 import warnings
 from typing import Any
 
@@ -58,19 +63,29 @@ class _LinearModel(BaseEstimator):
         seed = check_random_state(self.random_state).randint(2**31)
         return dict(given, seed=seed, rounds=self.max_iter, report_every=0)
 
+    def _centres(self) -> bool:
+        return self.fit_intercept and self._is_penalised()
+
+    def _with_names(self, X: Any) -> Any:
+        """Return X as a DataFrame if it was one, so that the table and the errors name its columns."""
+        if sparse.issparse(X) or not hasattr(self, "feature_names_in_") or "pandas" not in sys.modules:
+            return X
+        return sys.modules["pandas"].DataFrame(X, columns=self.feature_names_in_)
+
     def _solve(self, X: Any, y: np.ndarray, problem: str, tolerance: float) -> tuple[np.ndarray, np.ndarray]:
-        """Return W and b. Centred features give the same model in fewer rounds."""
-        mean = X.mean(0) if self.fit_intercept and not sparse.issparse(X) else None
+        """Return W and b. Centred features give the same model in fewer rounds, but another table."""
+        mean = X.mean(0) if self._centres() and not sparse.issparse(X) else None
         problem += f",weights=samples,intercept={int(self.fit_intercept)}"
         with warnings.catch_warnings():
             warnings.simplefilter("ignore", ToleranceWarning)
-            rows = X if mean is None else X - mean
+            rows = self._with_names(X) if mean is None else X - mean
             nodes = None if isinstance(self.topology, Topology) else min(self.nodes, len(y))
             fit = solve(rows, y, problem, nodes, tolerance=tolerance, **self._settings())
         if tolerance > 0 and fit.end != "tolerance":
             message = f"tol={self.tol} is not proven after {fit.rounds} rounds: scale the features, or raise max_iter"
             warnings.warn(message, ConvergenceWarning, stacklevel=3)
         self.n_iter_, self.bits_ = fit.rounds, fit.bits
+        self.statistics_ = None if self._is_penalised() else fit.model.statistics
         W, b = fit.model.arrays
         return W, b if mean is None else b - W @ mean
 
@@ -87,6 +102,9 @@ class LogisticRegression(ClassifierMixin, _LinearModel):
     """
 
     C: float = 1.0
+
+    def _is_penalised(self) -> bool:
+        return self.C < math.inf
 
     def fit(self, X: ArrayLike, y: ArrayLike) -> "LogisticRegression":
         """Fit rows (n, d) and classes (n,)."""
@@ -125,10 +143,13 @@ class LogisticRegression(ClassifierMixin, _LinearModel):
 class _Regression(RegressorMixin, _LinearModel):
     alpha: float = 1.0
 
+    def _is_penalised(self) -> bool:
+        return self.alpha > 0
+
     def fit(self, X: ArrayLike, y: ArrayLike) -> "_Regression":
         """Fit rows (n, d) and targets (n,). coef_ gets the shape (d,)."""
         X, y = _validate(self, X, y, y_numeric=True, **_INPUT)
-        mean = y.mean(dtype=np.float64) if self.fit_intercept else 0.0
+        mean = y.mean(dtype=np.float64) if self._centres() else 0.0
         W, b = self._solve(X, y - mean, self._problem(len(y)), self.tol * (y.var() or 1))
         self.coef_, self.intercept_ = W[0], b[0] + mean
         return self

@@ -14,7 +14,7 @@ from . import _units, results
 from ._data import column_means, data_set
 from ._library import ffi, lib, pointer, sized, text
 from ._swarm_run import SwarmRun
-from .errors import InvalidArgument, check, new
+from .errors import Diverged, InvalidArgument, NotSupported, check, new
 from .model import Model
 from .swarm import Swarm
 from .topology import Topology
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 _USE = ("weight", "share", "clipped", "rejected")
 _AUTOMATIC = ("method", "compressor", "mixing")  # keys for which "auto" means not given
-_TABLE_DEFAULTS = {"intercept": "yes", "weights": "samples"}
+_TABLE_DEFAULTS = {"lambda": "0", "intercept": "yes", "weights": "samples"}
 _logger = logging.getLogger("p2popt")
 
 
@@ -33,12 +33,13 @@ class ToleranceWarning(RuntimeWarning):
     """A run has ended without a proof that it has met its tolerance."""
 
 
-def _options_of(name: str) -> list[str]:
-    """Return the keys of the options of a problem. An unknown problem has none."""
+def _automatic_options(name: str) -> list[list[str]]:
+    """Return the names of each option of a problem whose default is auto. An unknown problem has none."""
     entries = (lib.p2p_family_entry(lib.P2P_FAMILY_PROBLEM, i) for i in itertools.count())
     for entry in itertools.takewhile(bool, entries):
         if text(entry.name) == name and entry.options:
-            return [text(key) for key in itertools.takewhile(bool, (entry.options[i].key for i in itertools.count()))]
+            options = itertools.takewhile(lambda option: option.key, (entry.options[i] for i in itertools.count()))
+            return [text(option.key).split("|") for option in options if text(option.value) == "auto"]
     return []
 
 
@@ -47,7 +48,8 @@ def _for_table(problem: str) -> str:
     name, _, rest = problem.partition(":")
     automatic = [f"{key}=auto" for key in _TABLE_DEFAULTS]
     options = [option for option in rest.split(",") if option and option not in automatic]
-    missing = set(_options_of(name)) - {option.partition("=")[0] for option in options}
+    given = {option.partition("=")[0] for option in options}
+    missing = {keys[0] for keys in _automatic_options(name) if given.isdisjoint(keys)}
     added = [f"{key}={value}" for key, value in _TABLE_DEFAULTS.items() if key in missing]
     return f"{name}:{','.join(options + added)}" if added else problem
 
@@ -72,7 +74,7 @@ def _first_problem(objective: Any) -> Any:
 
 
 def _minimum(objective: Any) -> float:
-    """Return f* by the solver of the library, or NaN. Its callback lets Python handle Ctrl-C."""
+    """Return f* by the solver of the library. Its callback lets Python handle Ctrl-C."""
     errors: list[BaseException] = []
     keep = {"error": lib.P2P_EUSER, "onerror": lambda _class, error, _traceback: errors.append(error)}
     on_progress = ffi.callback("p2p_status(void *, uint32_t, double)", lambda *_: lib.P2P_OK, **keep)
@@ -80,8 +82,6 @@ def _minimum(objective: Any) -> float:
     status = lib.p2p_objective_solve(objective, sized("p2p_solver_config", on_progress=on_progress), x, result)
     if errors:
         raise errors[0]
-    if status in (lib.P2P_ENOTSUP, lib.P2P_EDIVERGED):
-        return math.nan
     check(status)
     return result.value
 
@@ -134,7 +134,10 @@ class Result:
         """f*. The first use runs the solver of `p2popt solve`. NaN: it fails, or f is not convex."""
         unknown = lib.P2P_PROBLEM_NETWORK | lib.P2P_PROBLEM_NONCONVEX | lib.P2P_PROBLEM_GAME
         flags = lib.p2p_problem_flags(_first_problem(self._objective))
-        return math.nan if flags & unknown else _minimum(self._objective)
+        try:
+            return math.nan if flags & unknown else _minimum(self._objective)
+        except (Diverged, NotSupported):
+            return math.nan
 
     @property
     def gap(self) -> float:
@@ -143,7 +146,7 @@ class Result:
 
     @functools.cached_property
     def model(self) -> Model:
-        """The model at x, which predicts for new rows. `model.save("model.json")` writes its file."""
+        """The model at x, which predicts for new rows. `model.statistics` is its table of coefficients."""
         spec = ffi.new("char[]", self._problem.encode())
         training = sized("p2p_training", value=self.value, tolerance=self._tolerance, rounds=self.rounds)
         training.problem, training.ignored, training.tolerated = spec, self._is_byzantine, self._tolerated
@@ -161,8 +164,10 @@ class Result:
             training.reached = lib.P2P_TOLERANCE_REACHED if self.end == "tolerance" else lib.P2P_TOLERANCE_MISSED
         if np.size(self.x) != (dim := lib.p2p_objective_dim(self._objective)):
             raise InvalidArgument(f"x has {np.size(self.x)} entries: expected {dim}")
-        problem = _first_problem(self._objective)
-        return Model(new("p2p_model", lib.p2p_model_new, problem, pointer("double", self.x), training))
+        x, fit = pointer("double", self.x), ffi.new("p2p_fit *")
+        check(lib.p2p_objective_fit(self._objective, x, fit))
+        training.fit = fit
+        return Model(new("p2p_model", lib.p2p_model_new, _first_problem(self._objective), x, training))
 
     def frame(self) -> "pandas.DataFrame":
         """Return one row for each report. The columns are fields of run.jsonl; see p2popt-run-files(5)."""
@@ -214,8 +219,8 @@ def solve(
     Args:
         X: shape (n, d), dense or a sparse matrix of scipy. It is copied. The model keeps the names of a DataFrame.
         y: shape (n,), numbers.
-        problem: a spec of p2popt-problems(7). As for each table, the defaults are weights=samples and
-            intercept=yes. The intercept is the end of x. The positive class of a classifier is logged.
+        problem: a spec of p2popt-problems(7). As for each table, the defaults are weights=samples,
+            intercept=yes, and no penalty for logistic. The intercept is the end of x. The positive class of a classifier is logged.
         nodes: number of nodes. Default: the size of a `Topology`, else 1.
         rounds: maximum number of rounds. Default: 1000, or the limit that the method "auto" chooses.
         tolerance: the run ends when a proven bound on f - f* is at most this. 0: never. Default: 1e-10, or 0 if
@@ -231,7 +236,7 @@ def solve(
     Raises:
         InvalidArgument: a shape, a spec or a setting is invalid, or a number is not finite.
         NotSupported: the method does not fit the problem or the other settings.
-        Diverged: the iterates have diverged.
+        Diverged: the iterates have diverged, or a regression without a penalty has no unique solution.
     """
     if nodes is None:
         nodes = len(settings["topology"]) if isinstance(settings.get("topology"), Topology) else 1
@@ -252,6 +257,8 @@ def solve(
     if "method" not in settings:
         _choose(swarm, objective, [*settings, "tolerance", *([] if rounds is None else ["rounds"])], transport)
     run = SwarmRun(swarm, objective, transport, byzantine, is_byzantine, _handle_of(start, X))
+    if lib.p2p_problem_is_plain_fit(_first_problem(objective)) and swarm["method"] != "newton":
+        _minimum(objective)  # only newton finds out by itself that a fit does not exist
     result = Result(run, objective, swarm, means)
     _warn_of_small_shares(result._shares, is_byzantine)
     if tolerance > 0 and result.end != "tolerance":
