@@ -112,7 +112,7 @@ add_problem(p2pi_situation *self, p2p_problem *problem, size_t nodes)
 static p2p_status
 assume_problem(p2pi_situation *self, const char *spec, const char *path)
 {
-    static const double zero_one[] = { 0, 1 };
+    double zero_one[] = { 0, 1 };
     char name[64];
     p2p_problem *problem = NULL;
     p2pi_origin origin;
@@ -122,6 +122,8 @@ assume_problem(p2pi_situation *self, const char *spec, const char *path)
     if (st != P2P_OK)
         return st;
     data->whole->is_user_table = p2pi_origin_find(&origin, path) == P2P_OK && p2pi_origin_is_user_table(&origin);
+    if (is_one_of(spec, NAMES("cox")))
+        data->auxiliary[P2PI_TIMES] = zero_one;
     snprintf(name, sizeof name, "%.*s", (int)strcspn(spec, ":"), spec);
     if (p2p_problem_new(&problem, spec, data, P2P_F64, 0, 1, 0) == P2P_OK ||
         p2p_problem_new(&problem, name, data, P2P_F64, 0, 1, 0) == P2P_OK)

@@ -236,7 +236,8 @@ static p2p_status
 choose_newton(decision *self)
 {
     const p2pi_situation *is = &self->situation;
-    const double nodes = (double)is->choice.nodes, bytes = is->entry * is->dim * (is->dim + 5) / 2;
+    const double nodes = (double)is->choice.nodes, dim = is->assumed.dim ? 0 : is->dim;
+    const double bytes = is->entry * dim * (dim + 5) / 2;
 
     self->situation.choice.reason[0] = '\0';
     set(self, "method", "newton");

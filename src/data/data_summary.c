@@ -122,7 +122,9 @@ report_cells(p2pi_guesses *out, const p2pi_table *table)
         p2pi_guess(out, "%zu of %zu rows %s left out for a weight or trials of 0", c->weightless, c->rows,
                    c->weightless == 1 ? "is" : "are");
     if (c->gaps > 0)
-        p2pi_guess(out, "%zu missing value%s: a number becomes the mean of its column, a category gets no level",
+        p2pi_guess(out,
+                   "%zu missing value%s: a number becomes the mean of its column, a category gets no level, like the "
+                   "reference level of a fit without a penalty; missing=drop leaves such rows out",
                    c->gaps, p2pi_plural(c->gaps));
     if (c->comma > 0 && !c->sure_comma && table->grid.input->param.decimal == P2PI_GUESSED)
         p2pi_guess(out, "the commas in numbers are read as decimal marks, but may separate thousands; decimal=point "

@@ -11,6 +11,8 @@
 static const double inflation_max = 1e14;
 /* Growth of a variance since the start. The first value ends the fit. The second one marks the columns that take part. */
 static const double growth_max = 1e12, growth_suspect = 1e6;
+/* A change of the deviance. */
+static const double negligible = 1e-3;
 
 enum { IDLE_MAX = 10, NAMED_MAX = 4 };
 
@@ -177,11 +179,26 @@ growth_of(const p2pi_fitter *self, size_t k)
     return self->variances[k] * self->totals.events / self->totals.samples / self->first_variances[k];
 }
 
+static int
+is_flat(const p2pi_fitter *self)
+{
+    return self->decrement * self->totals.samples < negligible;
+}
+
+/* If f should fall, but no step is short enough, the scores have run so far that f overflows. */
+static int
+is_at_overflow(const p2pi_fitter *self)
+{
+    return self->progress->idle >= IDLE_MAX && !is_flat(self);
+}
+
 /* The size of a coefficient that runs away, in its standard errors at the start. */
 static double
 escape_of(const p2pi_fitter *self, size_t k)
 {
-    return growth_of(self, k) > growth_suspect ? fabs(self->x[self->entries[k]]) / sqrt(self->first_variances[k]) : 0;
+    const double size = fabs(self->x[self->entries[k]]) / sqrt(self->first_variances[k]);
+
+    return growth_of(self, k) > growth_suspect || is_at_overflow(self) ? size : 0;
 }
 
 static size_t
@@ -232,7 +249,7 @@ p2pi_diagnose_steps(const p2pi_fitter *self)
     const int has_features = self->terms > self->intercepts, is_plain = p2pi_problem_is_plain(self->problem);
     const double growth = has_features && is_plain ? growth_of(self, largest_term(self, growth_of)) : 0;
 
-    if (growth > (is_stuck ? growth_suspect : growth_max) && self->decrement * self->totals.samples < 1e-3)
+    if ((growth > (is_stuck ? growth_suspect : growth_max) && is_flat(self)) || (growth > 1 && is_at_overflow(self)))
         return refuse_separation(self);
     if (!is_stuck)
         return P2P_OK;

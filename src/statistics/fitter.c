@@ -24,6 +24,8 @@
 static const double least_pivot = 1e-10;
 /* The inverse of a Hessian loses about this factor of its precision. */
 static const double condition_max = 1e4;
+/* A step is idle if f falls by less than this fraction of the promise of the quadratic model. */
+static const double least_progress = 1e-4;
 /* Distances from the minimiser in standard errors: the fit ends at the first one, and has figures at the second one. */
 static const double precise = 1e-11, near = 1e-2;
 
@@ -219,11 +221,11 @@ count_idle_steps(p2pi_fitter *self)
 {
     p2pi_fit_progress *p = self->progress;
     const int same_sites = p->weight == self->totals.weight;
+    const double least = fmax(p2pi_line_search_noise(self), least_progress * fmin(p->decrement, fabs(p->excess)));
 
     if (!same_sites)
         p->decrement = p->was_proved = p->shortenings = 0;
-    p->idle =
-        same_sites && !self->is_proved && self->excess >= p->excess - p2pi_line_search_noise(self) ? p->idle + 1 : 0;
+    p->idle = same_sites && !self->is_proved && p->excess - self->excess <= least ? p->idle + 1 : 0;
 }
 
 static p2p_status

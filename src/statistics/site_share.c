@@ -53,14 +53,20 @@ to_basis(p2pi_fitter *self, size_t count, double *out)
     p2pi_triangle_transposed_times(count, self->basis, self->per_term, out);
 }
 
+/* The Hessian of the Cox model is a difference, so the squares of the features bound its errors, not its diagonal. */
 static int
 cancels(const p2pi_fitter *self, const double *column, size_t count)
 {
+    const p2p_problem *problem = self->problem;
+    const double events = problem->regression.family == P2PI_COX ? problem->regression.events : 0;
+    const double per_square = events / (double)problem->samples / (double)problem->samples;
     double size = 0;
 
     for (size_t j = 0; j < count; j++)
-        size += column[j] * column[j] * self->hessian[self->entries[j] * (self->problem->dim + 1)];
-    return self->progress->has_basis && size > cancellation_max * self->problem->weight;
+        size += column[j] * column[j] *
+                (self->hessian[self->entries[j] * (problem->dim + 1)] / problem->weight +
+                 per_square * self->own_squares[j]);
+    return self->progress->has_basis && size > cancellation_max;
 }
 
 /* product = H times column k of T. */
