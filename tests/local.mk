@@ -84,6 +84,7 @@ once = \
 	%D%/swarm/start.sh \
 	%D%/swarm/digits.sh \
 	%D%/swarm/three_sites.sh \
+	%D%/swarm/regression.sh \
 	%D%/swarm/short_form.sh \
 	%D%/swarm/models.sh \
 	%D%/swarm/site_tables.sh \
@@ -124,4 +125,4 @@ message_digests_LDADD = libcore.la
 message_digests_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_engine_hear
 EXTRA_DIST += %D%/messages.txt
 
-EXTRA_DIST += %D%/swarm/models %D%/swarm/sites
+EXTRA_DIST += %D%/regression %D%/swarm/models %D%/swarm/sites

@@ -19,17 +19,17 @@ solve() { rm -rf t-model && "$P2POPT" solve "$@" >out 2>err; }
 # chooses NAMES CELLS OPTIONS PROBLEM: the first column is the label. The printed specs give the same model.
 chooses() {
     table 60 "$1" "$2" >t.csv && solve t.csv --label 1 &&
-        said err "csv:$3,missing=mean,scale=standard:t.csv" "--problem $4:lambda=0.001" &&
+        said err "csv:$3,missing=mean,scale=standard:t.csv" && grep -e "--problem $4\$" err &&
         eval "\"\$P2POPT\" solve $(sed -n 's/.*as options: //p' err) --output again.json" &&
         cmp again.json t-model/model.json && rm again.json && "$P2POPT" predict --model t-model/model.json t.csv
 }
 check "two texts are logistic" chooses y,x 'ill, x' label=y logistic
 check "and so are any two numbers" chooses y,x '2 + j % 2 * 2, x' label=y,text=y logistic
-check "three texts are softmax" chooses y,x '"c" j % 3, x' label=y softmax
-check "and so are ten integers" chooses y,x 'j % 10, x' label=y softmax
-check "also with gaps" chooses y,x 'j % 3 * 5, x' label=y,text=y softmax
-check "eleven integers are a regression" chooses y,x 'j % 11, x' label=y ridge
-check "and so are three fractions" chooses y,x 'j % 3 / 2, x' label=y ridge
+check "three texts are softmax" chooses y,x '"c" j % 3, x' label=y softmax:lambda=0.001
+check "and so are ten integers" chooses y,x 'j % 10, x' label=y softmax:lambda=0.001
+check "also with gaps" chooses y,x 'j % 3 * 5, x' label=y,text=y softmax:lambda=0.001
+check "eleven integers are a regression" chooses y,x 'j % 11, x' label=y least-squares
+check "and so are three fractions" chooses y,x 'j % 3 / 2, x' label=y least-squares
 check "identifiers are left out, but years and fluid are not" chooses y,n,PatientID,subject,year,fluid \
     'ill, j + 1, 9000 + j * 7 % 60, "S" j % 12, 1950 + j, j * 7 % 60' label=y,skip=n/PatientID/subject logistic
 check "names, constant and empty columns are left out" chooses y,name,unit,none,flag,x \
@@ -72,10 +72,10 @@ check "a wrong label gets a suggestion" refuses Y,x 'ill, x' 'did you mean Y?'
 check "a title above the header gets a remedy" refuses 'Patients\ny,x,z' 'ill, x, j' \
     'no title or comment above the header'
 
-# sites/unequal.py computes the numbers with scikit-learn.
+# The numbers are from Logit of statsmodels.
 is_optimal() {
     echo $(json coefficients <$1 | json glucose) $(json intercept <$1) |
-        awk '{ print; exit NF != 2 || ($1 - 2.072082458) ^ 2 > 1e-10 || ($2 + 12.094725992) ^ 2 > 1e-10 }'
+        awk '{ print; exit NF != 2 || ($1 - 2.098698103) ^ 2 > 1e-10 || ($2 + 12.254789694) ^ 2 > 1e-10 }'
 }
 patients() {
     table $2 patient,sex,glucose,ill '"P" site "-" int(j / 2), j % 2 ? "female" : "male", x, ill' $1
@@ -86,7 +86,7 @@ runs() {
     "$P2POPT" run all.csv --label ill >out 2>err && said err "--nodes 4" 'left out as identifiers: "patient"' &&
         said out "machine precision)" "p2popt predict --model all-model/model.json" && is_optimal all-model/model.json
 }
-check "run ends with the model of scikit-learn" runs
+check "run ends with the model of statsmodels" runs
 keeps() {
     for command in run solve; do
         ! "$P2POPT" $command all.csv --label sex 2>err && said err --force && is_optimal all-model/model.json || return 1
@@ -104,7 +104,7 @@ is_brief() {
     "$P2POPT" run all.csv --label ill --transport sim --force "$@" >out 2>err &&
         said err "auto chooses" "p2popt: all.csv: 2 classes" && is "$(grep -c scale=standard err)" 1 specs
 }
-brief() { is_brief && said err estimates; }
+brief() { is_brief --problem logistic:lambda=0.001 && said err estimates; }
 check "run prints the spec once, and the estimates of auto" brief
 prices() {
     table 200 price,x,size '1e6 * x + 123457 * (j % 7), x, j % 11' >prices.csv &&
@@ -141,7 +141,9 @@ sites() {
 check "with init, each site has its own file, and keeps its identifiers" sites
 node_is_brief() {
     said 2.out "results in out: model.json, node-2.jsonl, node-2.npy" && ls 2/out/node-2.jsonl 2/out/node-2.npy &&
-        grep "parameters: .*=" 2.err && ! grep "parameters: .*[1-9][0-9]\{4\}" 2.err
+        "$P2POPT" init --nodes 1 --output one --security none --problem quadratic --method cold --rounds 2 >out &&
+        sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" one/swarm.yaml >swarm.yaml &&
+        "$P2POPT" node --swarm swarm.yaml --rank 0 2>2.err && grep "parameters: .*=" 2.err && ! grep "parameters: .*[1-9][0-9]\{4\}" 2.err
 }
 check "a node logs its parameters with three digits, and names its results" node_is_brief
 elsewhere() {

@@ -10,6 +10,7 @@ include tests/unit/problem/local.mk
 include tests/unit/model/local.mk
 include tests/unit/sim/local.mk
 include tests/unit/solve/local.mk
+include tests/unit/statistics/local.mk
 include tests/unit/tool/local.mk
 include tests/unit/topology/local.mk
 include tests/unit/wire/local.mk

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the coefficient of glucose and the intercept for site_tables.sh and short_form.sh, by scikit-learn."""
+"""Prints the coefficient of glucose and the intercept for site_tables.sh, by scikit-learn."""
 import numpy as np
 from sklearn.linear_model import LogisticRegression
 

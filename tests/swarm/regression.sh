@@ -1,0 +1,134 @@
+#!/bin/sh
+# Plain fits with real nodes, and the table of coefficients in all commands.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+# tables [AWK]: 100, 60 and 140 rows in the folders 0, 1 and 2, and all.csv. The statements may change a row.
+tables() {
+    for i in 0 1 2; do
+        mkdir -p $i && awk -v site=$i 'function draw() { seed = seed * 16807 % 2147483647; return seed / 2147483647 }
+            BEGIN {
+                seed = 12345 + 1000 * site; OFS = ","; print "sex,age,marker,ill"
+                for (j = 0; j < (site == 1 ? 60 : 100 + 20 * site); j++) {
+                    sex = draw() < 0.5 ? "female" : "male"; age = 40 + int(40 * draw()); marker = draw() < 0.2
+                    ill = draw() < (age - 30 + 10 * (sex == "male")) / 70
+                    '"$1"'
+                    print sex, age, marker, ill
+                }
+            }' >$i/t.csv
+    done
+    { cat 0/t.csv && sed 1d 1/t.csv && sed 1d 2/t.csv; } >all.csv
+}
+# describe NODES OPTION...
+describe() {
+    nodes=$1
+    shift
+    rm -rf s ?/out ?/saved
+    "$P2POPT" init --nodes $nodes --output s --shard own --data csv:label=ill,scale=standard:t.csv "$@" >/dev/null 2>&1 &&
+        sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
+}
+# start OPTION...: runs all nodes, and sets $ends to their statuses.
+start() {
+    pids= ends=
+    for i in $(seq 0 $((nodes - 1))); do
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --certificate ../s/node-$i.cert_secret \
+            --output out "$@") >$i.out 2>$i.err &
+        pids="$pids $!"
+        started="$started $!"
+    done
+    for pid in $pids; do
+        ends "$pid" 60
+        ends=$ends$status
+    done
+}
+# has FOLDER TERM ESTIMATE ERROR: the expected numbers are from Logit of statsmodels on the pooled rows.
+has() {
+    awk -F, -v term=$2 -v b=$3 -v s=$4 '$1 == term { print; found = ($2 / b - 1) ^ 2 + ($3 / s - 1) ^ 2 < 1e-16 }
+        END { exit !found }' $1/coefficients.csv
+}
+is_pooled_fit() { has $1 sex=male 0.714961741658 0.259349482016; }
+ends_early() { [ "$(json rounds <$1/model.json)" -le 12 ] && is "$(json reached <$1/model.json)" true reached; }
+
+category() {
+    tables && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start --checkpoint saved &&
+        is $ends 000 statuses && ends_early 0/out && is_pooled_fit 0/out && cmp 0/out/coefficients.csv 2/out/coefficients.csv &&
+        said 1.out "logistic regression, 300 rows, 160 events, deviance 354.461, AIC 362.461" "odds ratio" &&
+        grep "^sex=female  *reference$" 1.out
+}
+check "a column of text has a reference level, and the fit ends" category
+resumes() {
+    mv 0/out/coefficients.csv first.csv && start --checkpoint saved --resume && is $ends 000 statuses &&
+        ends_early 0/out && cmp 0/out/coefficients.csv first.csv
+}
+check "a finished run has the same table after a resume" resumes
+two_sites() {
+    describe 2 --problem logistic && start --allow-unmasked && is $ends 00 statuses && ends_early 1/out &&
+        has 1/out sex=male 0.835329426462 0.368510916637
+}
+check "two sites get the table without masks" two_sites
+gossips() {
+    describe 3 --problem logistic --method newton-tracking --tolerance 1e-12 && start --allow-unmasked &&
+        is $ends 000 statuses && said 0.out "no standard errors" "only with the method newton" && ! grep p-value 0.out
+}
+check "a node says that another method gives no standard errors" gossips
+penalty() {
+    describe 3 --problem logistic:lambda=0.01 --method newton --topology complete --tolerance auto && start &&
+        is $ends 000 statuses && ends_early 0/out && said 0.out "300 rows" "has a penalty" &&
+        ! grep "p-value\|reference" 0.out && grep "^sex=female,-0[.][0-9]*,,,,,,0[.]" 0/out/coefficients.csv
+}
+check "a penalised fit keeps all levels, and has no p-values" penalty
+
+here() { "$P2POPT" "$@" all.csv --label ill --output here --force >out 2>err; }
+one_machine() { here "$@" && is_pooled_fit here && said out "std. error"; }
+check "solve has the same table" one_machine solve
+check "and so has run" one_machine run
+check "also on a star" one_machine run --transport sim --topology star --nodes 7
+check "and after failures" one_machine run --transport sim:latency=0.05,churn=3,churn-every=0.2,churn-for=1 \
+    --return-timeout 100 --allow-missing
+on_a_ring() { here run --transport sim --topology ring --nodes 6 && grep "^sex=male  *0.715 *0[.]2" out; }
+check "run computes standard errors for any method" on_a_ring
+unequal() { here solve --nodes 7 --problem logistic:weights=nodes && said out "use weights=samples" && ! grep AIC out; }
+check "equal weights of unequal sites give none" unequal
+check "and after a restart of a process" one_machine run --nodes 3 --kill 2:2 --return-timeout 100 --allow-missing
+stale() { here solve --problem svm && ! ls here/coefficients.csv; }
+check "a model without a table leaves none of an earlier run" stale
+
+site_effects() {
+    tables 'marker = site == 2' && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start &&
+        is $ends 000 statuses && ends_early 0/out && has 0/out marker 0.0581513622598 0.256794359552
+}
+check "a column that is constant at each site does not keep the fit from its end" site_effects
+separation() {
+    tables 'if (marker) ill = 1' && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start &&
+        is $ends 111 statuses && [ "$(json rounds <0/out/model.json)" -le 12 ] &&
+        is "$(json reached <0/out/model.json)" false reached || return 1
+    for i in 0 1 2; do
+        said $i.err 'separation: column "marker"' skip=marker logistic:lambda=0.001 || return 1
+    done
+}
+check "all sites name a separation" separation
+refuses() {
+    here "$@"
+    is $? 1 status && said err 'separation: column "marker"'
+}
+check "and so does solve" refuses solve
+check "and run, with any method" refuses run --method cold
+
+# cox MARKER: the age is the time. The awk expression gives the marker.
+cox() {
+    tables "marker = $1" &&
+        "$P2POPT" solve --data csv:label=ill,time=age:all.csv --problem cox --output here --force 2>err
+}
+far_from_zero() {
+    cox "j % 7" && set -- $(awk -F, '$1 == "marker" { print $2, $3 }' here/coefficients.csv) &&
+        cox "1000000 + j % 7" && has here marker $1 $2
+}
+check "the Cox model keeps its digits with a column that is far from 0" far_from_zero
+monotone() { ! cox "$1" && said err 'separation: column "marker"'; }
+check "a monotone likelihood is a separation" monotone ill
+check "also if the risks overflow" monotone "-age * age * age"
+
+agrees() { "$PYTHON" "$SRCDIR/tests/regression/compare.py" "$SRCDIR"/tests/regression/tables/*/; }
+if "$PYTHON" -c "" 2>/dev/null; then
+    check "public tables agree with R to 1e-8" agrees
+fi
+plan

@@ -1,0 +1,302 @@
+/* Plain fits of hard tables. tests/swarm/regression.sh compares ordinary ones with R. */
+#include "failing_memory.h"
+#include "runner.h"
+#include "statistics/distributions.h"
+#include "statistics/pooled_fit.h"
+
+#include <math.h>
+#include <p2popt.h>
+#include <stdio.h>
+
+/* ---- distributions. The expected values are from pt, qt and qnorm of R 4.2 */
+
+START_TEST(p_values_are_those_of_r)
+{
+    static const double cases[][3] = {
+        { 0.5, 1, 0.70483276469913358 },      { -3, 2, 0.095465966266709126 },
+        { 1.7, 9, 0.12334766214382395 },      { 1.75, 199, 0.081659612958792066 },
+        { 40, 30, 1.3726045194406362e-27 },   { 2, 200, 0.046853186187070968 },
+        { 1.73, 1e6, 0.083630583769430084 },  { 1.74, 1e8, 0.081859021033999599 },
+        { 30, 1e6, 1.2020094233663332e-197 }, { 0.001, 5, 0.99924078677219763 },
+        { 30, NAN, 9.8134278542963744e-198 }, { 0, 7, 1 },
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        ck_assert_double_eq_tol(p2pi_two_sided_p(cases[i][0], cases[i][1]) / cases[i][2], 1, 1e-8);
+    ck_assert_double_eq_tol(p2pi_critical_value(0.05, 1), 12.706204736174694, 1e-11);
+    ck_assert_double_eq_tol(p2pi_critical_value(0.05, 9), 2.2621571627982049, 1e-12);
+    ck_assert_double_eq_tol(p2pi_critical_value(0.05, 1e6), 1.9599663568141066, 1e-10);
+    ck_assert_double_eq_tol(p2pi_critical_value(0.05, NAN), 1.9599639845400536, 1e-14);
+}
+END_TEST
+
+/* ---- tables with the columns a, b, c, the text g, and the label y */
+
+enum { ROWS = 300, NODES = 3, DIM = 7, C = 2, G = 3, STEPS_MAX = 12 };
+
+static struct row {
+    double a, b, c, y;
+    char g;
+} rows[ROWS];
+static p2p_objective *objective;
+static double x[DIM];
+
+/* Multiples of 1/1024 stay exact in sums. */
+static void
+draw_rows(void)
+{
+    p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA);
+
+    enter_folder();
+    for (struct row *r = rows; r < rows + ROWS; r++) {
+        double z[4];
+
+        p2p_random_normal(&random, 4, z);
+        for (size_t k = 0; k < 4; k++)
+            z[k] = round(1024 * z[k]) / 1024;
+        *r = (struct row){ z[0], 50 + 8 * z[1], z[2], z[0] + 1.5 * z[3] > 0, "uvw"[(r - rows) * 3 / ROWS] };
+    }
+}
+
+static void
+clear(void)
+{
+    p2p_objective_destroy(&objective);
+    leave_folder();
+}
+
+/* Each node has one level of g. */
+static void
+open_table(const char *problem, const char *scale)
+{
+    FILE *file = fopen("t.csv", "w");
+    char path[64];
+    p2p_data *data;
+
+    ck_assert_ptr_nonnull(file);
+    fputs("a,b,c,g,y\n", file);
+    for (const struct row *r = rows; r < rows + ROWS; r++)
+        fprintf(file, "%.17g,%.17g,%.17g,%c,%.17g\n", r->a, r->b, r->c, r->g, r->y);
+    fclose(file);
+    snprintf(path, sizeof path, "csv:label=y,scale=%s:t.csv", scale);
+    ck_ok(p2p_data_read(&data, path, NULL));
+    p2p_objective_destroy(&objective);
+    ck_ok(p2p_objective_new(&objective, problem, data, NULL, NODES, 1));
+    p2p_data_destroy(&data);
+    memset(x, 0, sizeof x);
+}
+
+static p2p_status
+solve(void)
+{
+    const p2p_solver_config config = { sizeof config, .iterations = STEPS_MAX + 1 };
+    p2p_solver_result result = { .size = sizeof result };
+    const p2p_status st = p2p_objective_solve(objective, &config, x, &result);
+
+    ck_assert(st != P2P_OK || result.converged);
+    return st;
+}
+
+static p2p_status
+make_model(p2p_model **out)
+{
+    p2p_fit fit;
+    const p2p_status st = p2p_objective_fit(objective, x, &fit);
+
+    return st != P2P_OK ? st
+                        : p2p_model_new(out, p2p_objective_problems(objective, NULL)[0], x,
+                                        &(p2p_training){ sizeof(p2p_training), .fit = &fit });
+}
+
+static p2p_term
+term_of_c(const char *problem, const char *scale)
+{
+    p2p_model *model;
+    p2p_term term;
+
+    open_table(problem, scale);
+    ck_ok(solve());
+    ck_ok(make_model(&model));
+    term = p2p_model_statistics(model)->terms[1 + C];
+    p2p_model_destroy(&model);
+    return term;
+}
+
+static const char *const scales[] = { "none", "standard" }, *const problems[] = { "logistic", "least-squares" };
+
+/* The column shift + slope a + factor c spans the same space as c, so its coefficient is that of c over the factor. */
+START_TEST(hard_columns_keep_eight_digits)
+{
+    static const struct {
+        double shift, slope, factor;
+    } changes[] = { { 0, 0, 0x1p40 }, { 0, 0, 0x1p-40 }, { 2000, 0, 1 }, { 0x1p30, 0, 0x1p12 }, { 0, 1, 0x1p-17 } };
+    const char *scale = scales[_i % 2], *problem = problems[_i / 2 % 2];
+    const p2p_term easy = term_of_c(problem, "standard");
+    const double factor = changes[_i / 4].factor;
+    p2p_term hard;
+
+    for (struct row *r = rows; r < rows + ROWS; r++)
+        r->c = changes[_i / 4].shift + changes[_i / 4].slope * r->a + factor * r->c;
+    hard = term_of_c(problem, scale);
+    ck_assert_double_eq_tol(hard.estimate * factor / easy.estimate, 1, 1e-8);
+    ck_assert_double_eq_tol(hard.standard_error * factor / easy.standard_error, 1, 1e-8);
+}
+END_TEST
+
+typedef enum { CONSTANT, ZERO, SUM, NESTED, ONE_CLASS, COMPLETE, OBLIQUE, QUASI, LEVEL, REFERENCE, DEFECTS } defect;
+
+static void
+spoil(struct row *r, defect kind)
+{
+    const double c[DEFECTS] = {
+        [CONSTANT] = 0.1, [SUM] = 3 * r->a + r->b, [NESTED] = r->g == 'w', [QUASI] = round(r->c)
+    };
+    const double y[DEFECTS] = { [COMPLETE] = r->a > 0.2,
+                                [OBLIQUE] = r->a + r->c > 0,
+                                [QUASI] = c[QUASI] + r->y > 0.5,
+                                [LEVEL] = r->y || r->g == 'v',
+                                [REFERENCE] = r->y && r->g != 'u' };
+
+    if (kind < ONE_CLASS || kind == QUASI)
+        r->c = c[kind];
+    if (kind >= ONE_CLASS)
+        r->y = y[kind];
+}
+
+START_TEST(a_fit_that_does_not_exist_is_explained_early)
+{
+    static const char *const messages[DEFECTS] = {
+        [CONSTANT] = "column \"c\" is constant",
+        [ZERO] = "column \"c\" is constant",
+        [SUM] = "column \"c\" is collinear with \"a\", \"b\", so",
+        [NESTED] = "column \"g=w\" is collinear with \"c\", so",
+        [ONE_CLASS] = "the label \"y\" has only one class in all 300 rows",
+        [COMPLETE] = "separation: column \"a\" predicts",
+        [OBLIQUE] = "\" predict the label",
+        [QUASI] = "separation: column \"c\" predicts",
+        [LEVEL] = "separation: column \"g=v\" predicts",
+        [REFERENCE] = "separation: column \"g\" predicts",
+    };
+    const defect kind = (defect)(_i / 2);
+
+    for (struct row *r = rows; r < rows + ROWS; r++)
+        spoil(r, kind);
+    open_table("logistic", scales[_i % 2]);
+    ck_fails(solve(), P2P_EDIVERGED, messages[kind]);
+    if (kind == ONE_CLASS)
+        return;
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "logistic:lambda=0.001"));
+    open_table("logistic:lambda=0.001", "standard");
+    ck_ok(p2p_objective_solve(objective, NULL, x, NULL));
+}
+END_TEST
+
+/* For many steps, a row that is far out and has the expected label looks like a separation. */
+START_TEST(an_outlier_is_no_separation)
+{
+    rows[0] = (struct row){ 999999, 50, 0, 1, 'u' };
+    ck_assert_double_gt(term_of_c("logistic", scales[_i]).standard_error, 0.1);
+    ck_assert_double_gt(x[0], 0.5);
+}
+END_TEST
+
+START_TEST(each_bound_holds)
+{
+    p2p_problem *const *sites;
+    p2pi_fitter *fitter;
+    size_t bounds = 0;
+    double optimum, before;
+
+    open_table(_i ? "logistic:lambda=0.1" : "logistic", "standard");
+    ck_ok(solve());
+    ck_ok(p2p_objective_value(objective, x, &optimum));
+    for (size_t k = 0; k < DIM; k++)
+        x[k] = k == G ? 0 : 3;
+    sites = p2p_objective_problems(objective, NULL);
+    ck_ok(p2pi_fitter_new(&fitter, sites[0], x, NULL));
+    for (size_t step = 0; step < 2 * STEPS_MAX && !p2pi_fitter_has_converged(fitter); step++) {
+        p2p_conclusion c = { .bound = NAN };
+
+        ck_ok(p2p_objective_value(objective, x, &before));
+        ck_ok(p2pi_pooled_step(fitter, sites, NODES));
+        p2pi_fitter_conclude(fitter, &c);
+        ck_assert(!(c.bound < before - optimum - 1e-15));
+        bounds += c.bound > 1e-13;
+    }
+    ck_assert(p2pi_fitter_has_converged(fitter) && bounds > 0);
+    p2pi_fitter_destroy(&fitter);
+}
+END_TEST
+
+START_TEST(only_plain_fits_have_a_reference_level)
+{
+    p2p_problem *problem;
+    double worst;
+
+    open_table("logistic:lambda=0.01", "standard");
+    ck_ok(solve());
+    ck_assert_double_ne(x[G], 0);
+    open_table("logistic:intercept=no", "standard");
+    ck_ok(solve());
+    ck_assert_double_ne(x[G], 0);
+    open_table("logistic", "standard");
+    ck_ok(solve());
+    ck_assert_double_eq(x[G], 0);
+    x[G] = 1;
+    problem = p2p_objective_problems(objective, NULL)[0];
+    ck_ok(p2p_problem_check(problem, (p2p_view){ x, DIM, P2P_F64 }, 1e-6, &worst));
+    ck_assert_double_lt(worst, 1e-7);
+}
+END_TEST
+
+START_TEST(a_point_beside_the_solution_has_no_standard_errors)
+{
+    p2p_model *model;
+
+    open_table("logistic", "standard");
+    ck_ok(solve());
+    x[0] += 0.01;
+    ck_ok(make_model(&model));
+    ck_assert_ptr_nonnull(strstr(p2p_model_statistics(model)->note, "converged"));
+    ck_assert(isnan(p2p_model_statistics(model)->terms[1].p_value));
+    p2p_model_destroy(&model);
+}
+END_TEST
+
+START_TEST(memory_can_fail_anywhere)
+{
+    p2p_status st = P2P_ENOMEM;
+    p2p_model *model = NULL;
+    long allowed = 0;
+
+    open_table("logistic", "standard");
+    for (; st == P2P_ENOMEM; allowed++) {
+        failing_memory_after(allowed);
+        if ((st = p2p_objective_solve(objective, NULL, x, NULL)) == P2P_OK)
+            st = make_model(&model);
+        failing_memory_after(-1);
+    }
+    ck_ok(st);
+    ck_assert(allowed > 3 && p2p_model_statistics(model)->note == NULL);
+    p2p_model_destroy(&model);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("statistics");
+    TCase *tc = tcase_create("all");
+
+    tcase_add_checked_fixture(tc, draw_rows, clear);
+    tcase_add_test(tc, p_values_are_those_of_r);
+    tcase_add_loop_test(tc, hard_columns_keep_eight_digits, 0, 20);
+    tcase_add_loop_test(tc, a_fit_that_does_not_exist_is_explained_early, 0, 2 * DEFECTS);
+    tcase_add_loop_test(tc, an_outlier_is_no_separation, 0, 2);
+    tcase_add_loop_test(tc, each_bound_holds, 0, 2);
+    tcase_add_test(tc, only_plain_fits_have_a_reference_level);
+    tcase_add_test(tc, a_point_beside_the_solution_has_no_standard_errors);
+    tcase_add_test(tc, memory_can_fail_anywhere);
+    suite_add_tcase(suite, tc);
+    return run_suites(1, &suite);
+}
