@@ -88,6 +88,7 @@ once = \
 	%D%/swarm/short_form.sh \
 	%D%/swarm/models.sh \
 	%D%/swarm/site_tables.sh \
+	%D%/swarm/privacy.sh \
 	%D%/swarm/validation.sh \
 	%D%/swarm/tune.sh
 dist_check_SCRIPTS += $(once)

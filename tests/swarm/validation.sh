@@ -5,7 +5,7 @@
 cp -R "$SRCDIR/examples/hospitals" . && chmod -R u+w hospitals && cd hospitals || exit 99
 
 describe() { # SHARD [OPTION]...
-    (cd ulm && "$P2POPT" init patients.csv --label outcome --nodes 3 --output ../swarm --force --shard "$@") >hints &&
+    (cd ulm && "$P2POPT" init patients.csv --label ${label:-outcome} --nodes 3 --output ../swarm --force --shard "$@") >hints &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/|" swarm/swarm.yaml
 }
 train() { # [OPTION]...
@@ -64,6 +64,14 @@ unmasked() {
         train --limits level-rows=1 --allow-unmasked && chooses 1e-6
 }
 check "sites without masks get the same numbers" unmasked
+
+ridge() {
+    label=age && describe own:folds=3 && train --limits level-rows=1 && agrees ridge 1e-8 $(folds trials | json loss)
+}
+check "for a label of numbers, the losses are those of Ridge" ridge
+softmax() { label=smoker && describe own:folds=3 && train && said hof/out/model.json '"softmax:lambda='; }
+check "softmax regression gets a penalty, too" softmax
+label=
 
 refused() { # TEXT OPTION...
     text=$1

@@ -55,10 +55,10 @@ p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config)
 
     if (self->given.scan == NULL)
         return P2P_OK;
-    if ((st = p2pi_consent_find(&consent, config, self->given.scan)) != P2P_OK)
+    if ((st = p2pi_consent_find(&consent, config, self->given.scan)) != P2P_OK ||
+        (st = p2pi_consent_check(&consent, config)) != P2P_OK)
         return st;
-    if (consent.why[0] != '\0' && config->allow_unmasked &&
-        (self->site.agreed = p2pi_arena_text(self->node.arena, consent.why)) == NULL)
+    if (consent.why[0] != '\0' && (self->site.agreed = p2pi_arena_text(self->node.arena, consent.why)) == NULL)
         return P2P_ENOMEM;
     return config->record != NULL ? open_record(self, config, &consent.facts) : P2P_OK;
 }

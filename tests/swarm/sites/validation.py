@@ -9,7 +9,7 @@ import sys
 
 import numpy as np
 import pandas as pd
-from sklearn.linear_model import LogisticRegression
+from sklearn.linear_model import LogisticRegression, Ridge
 from sklearn.metrics import log_loss, roc_auc_score
 
 NUMBERS = ["age", "pressure", "glucose"]
@@ -31,6 +31,7 @@ def read(site, **form):
 
 
 table = pd.concat([read("ulm"), read("bonn", sep=";", decimal=","), read("hof")], ignore_index=True)
+age = table.age.copy()
 y, fold = table.pop("outcome") == "ill", table.pop("fold")
 table[NUMBERS] = table[NUMBERS].fillna(table[NUMBERS].mean())
 table[NUMBERS] = (table[NUMBERS] - table[NUMBERS].mean()) / table[NUMBERS].std(ddof=0)
@@ -58,3 +59,14 @@ print("auc", roc_auc_score(truth, p))
 print("rows", *bins.size().reindex(range(10), fill_value=0))
 print("events", *bins.y.sum().reindex(range(10), fill_value=0))
 print("predicted", *bins.p.mean())
+
+x = x.drop(columns="age").assign(ill=y, healthy=~y).astype(float)
+fold = np.concatenate([np.arange(rows) % 3 for rows in (300, 220, 140)])
+
+
+def squared_errors(penalty, test):
+    model = Ridge(alpha=penalty * (~test).sum()).fit(x[~test], age[~test])
+    return ((model.predict(x[test]) - age[test]) ** 2).sum()
+
+
+print("ridge", *[sum(squared_errors(penalty, fold == k) for k in range(3)) / 2 / len(x) for penalty in losses])

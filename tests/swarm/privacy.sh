@@ -1,0 +1,175 @@
+#!/bin/sh
+# The limits, the consent, the dry run and the record of a site. p2popt-privacy(7) promises what these tests show.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+# table SITE ROWS [AWK]: the statements may change the cells of row j.
+table() {
+    mkdir -p $1 && awk -v site=$1 -v rows=$2 'BEGIN {
+        print "sex,glucose,treated,ill"
+        for (j = 0; j < rows; j++) {
+            sex = j % 2 ? "female" : "male"
+            glucose = 4 + (7 * j + 3 * site) % 31 / 10
+            treated = j % 3 == 0
+            ill = glucose + j % 5 > 7.5 ? "yes" : "no"
+            '"$3"'
+            print sex "," glucose "," treated "," ill
+        }
+    }' >$1/mine.csv
+}
+tables() { rm -rf ?/out && table 0 40 && table 1 "${2:-40}" "$1" && table 2 40; }
+
+# describe NODES [OPTION]...
+describe() {
+    nodes=$1
+    shift
+    "$P2POPT" init --nodes $nodes --output s --force --security none --shard own --problem logistic:lambda=0.01 \
+        --data csv:label=ill,missing=mean,scale=standard:mine.csv "$@" >hints &&
+        sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
+}
+node() { # RANK [OPTION]...
+    cd $1 && exec "$P2POPT" node --swarm ../swarm.yaml --output out --rank "$@"
+}
+# swarm [OPTION]...: only site 1 gets these options, and all sites get $all. $ends has their statuses.
+swarm() {
+    pids= ends=
+    for i in $(seq 0 $((nodes - 1))); do
+        if [ $i = 1 ]; then node $i $all "$@"; else node $i $all; fi >$i.out 2>$i.err &
+        pids="$pids $!"
+        started="$started $!"
+    done
+    for pid in $pids; do
+        ends "$pid" 60
+        ends="$ends$status"
+    done
+}
+alone() { (node 1 "$@") >1.out 2>1.err; }
+trains() { swarm "$@" && is "$(echo $ends | tr -d 0)" "" "statuses $ends" || { cat ?.err; return 1; }; }
+# refuses STATUS TEXT [OPTION]...: site 1 refuses, and the other sites learn why.
+refuses() {
+    expected=$1 text=$2
+    shift 2
+    swarm "$@" && is "$(echo $ends | cut -c 2)" $expected "status of site 1" && ! echo $ends | grep 0 &&
+        said 1.err "$text" && said 0.err "node 1: " "$text" && ! ls ?/out/model.json 2>/dev/null
+}
+sent_no_sums() { said 1/out/sent.jsonl '"message":"bye"' && ! grep '"from_rows":true' 1/out/sent.jsonl; }
+
+# ---- limits
+
+describe 3 || exit 99
+mixed='ill = j < 5 ? "yes" : "no"'
+few_rows() {
+    tables "$mixed" 10 && refuses 2 "fewer than 11 rows" && sent_no_sums && said 1.err "has 10 rows" &&
+        ! grep "10 rows" 0.err && trains --limits rows=10 && tables "$mixed" 11 && trains
+}
+check "a site needs 11 rows, unless its own operator lowers the limit" few_rows
+raised() { tables && refuses 1 'has a level with fewer than 15 rows' --limits level-rows=15 && sent_no_sums; }
+check "the strictest site decides for its own table" raised
+rare_value() { tables "$1" && refuses 1 "column \"$2\" has a level with fewer than 3 rows" && sent_no_sums; }
+check "each value of a column of 0 and 1 needs 3 rows" rare_value 'treated = j < 2' treated
+check "each class needs 3 rows" rare_value 'ill = j < 2 ? "yes" : "no"' ill
+zero() { tables 'treated = 0; sex = "male"; ill = "no"' && trains; }
+check "a count of zero is allowed" zero
+# The model has 5 parameters. Site 0 learns the sums over the 20 + 40 rows of the sites 1 and 2.
+pool() {
+    tables "" 20 && table 0 200 && refuses 2 "5 parameters for the 60 rows of all sites without" --limits parameters=8% &&
+        rm -r ?/out && trains --limits parameters=9%
+}
+check "with masks, the parameters are limited by the rows without the largest other site" pool
+few_sites() { tables && refuses 2 "3 sites: expected at least 4" --limits sites=4 && sent_no_sums; }
+check "a site can demand more sites" few_sites
+held_out() { tables && describe 3 --shard own:validation=30 && alone --dry-run; is $? 2 status && said 1.err "10 rows"; }
+check "a description cannot hold out rows until too few are left" held_out
+weights() {
+    tables 'treated = j < 5' && describe 3 --data csv:label=ill,weight=treated:mine.csv && alone --dry-run
+    is $? 2 status && said 1.err "has 5 rows"
+}
+check "or give them the weight 0" weights
+no_key() {
+    describe 3 && echo "limits: none" >>swarm.yaml && alone
+    is $? 2 status && said 1.err '"limits"'
+}
+check "a description has no key for the limits" no_key
+common_file() {
+    tables && describe 3 --shard contiguous --connect-timeout 5 && alone --limits rows=11
+    is $? 2 status && said 1.err "does nothing with shard=contiguous"
+}
+check "a site with limits refuses a description that calls its table a common file" common_file
+one_owner() { table 0 5 && "$P2POPT" run 0/mine.csv --label glucose --problem ridge --nodes 2 --output mine; }
+check "one user who runs all nodes has no limits" one_owner
+
+# ---- consent
+
+needs_consent() { # TEXT
+    alone
+    is $? 2 status && said 1.err "$1" "--allow-unmasked" && alone --dry-run && said 1.out "$1" "needs --allow-unmasked"
+}
+unmasked() { # NODES [OPTION]...
+    tables && describe "$@" && needs_consent "the neighbours will see" && [ ! -e 1/out/sent.jsonl ]
+}
+check "a robust aggregator needs the consent" unmasked 3 --method dgd --aggregator trimmed-mean:f=1 --topology complete
+check "a sparse graph needs it" unmasked 4 --topology ring
+check "compression needs it" unmasked 3 --compressor qinf:bits=4
+check "two sites need it" unmasked 2
+all=--allow-unmasked
+agreed() { trains && said 1.err "as the operator has agreed" && said 1/out/sent.jsonl '"masked":false'; }
+check "one option is enough for two sites" agreed
+own_rows() { tables "" 20 && refuses 2 "5 parameters for the 20 rows of its table" --limits parameters=24%; }
+check "without masks, the parameters are limited by the rows of the site" own_rows
+given_sites() { tables && refuses 2 "2 sites: expected at least 3" --limits sites=3; }
+check "the consent does not lower a limit that the operator has given" given_sites
+all=
+
+same_table() {
+    tables 'if (j == 7) glucose = ""' && describe 3 && trains &&
+        describe 3 --data csv:label=ill,missing=mean,skip=sex:mine.csv && trains
+}
+check "another model of the same table needs no consent" same_table
+dropped() { describe 3 --data csv:label=ill,missing=drop:mine.csv && needs_consent "(40 rows, now 39)"; }
+check "a model that drops a row needs it" dropped
+fewer_sites() {
+    cp 1/out/sent.jsonl kept && describe 3 && sed -i 's/"sites":\[/&{},/' 1/out/sent.jsonl &&
+        needs_consent "had 4 sites and this one has 3" && mv kept 1/out/sent.jsonl
+}
+check "a run with fewer sites needs it" fewer_sites
+changed() { table 1 40 && needs_consent "the table has changed" && trains --allow-unmasked && trains; }
+check "a changed cell needs it once, and only at its site" changed
+shared() { all="--record ../all.jsonl" && trains && trains && all= && is "$(grep -c '"event":"start"' all.jsonl)" 6 starts; }
+check "the nodes of one machine can share a record" shared
+all=
+other_rank() {
+    (cd 2 && "$P2POPT" node --swarm ../s/swarm.yaml --rank 1 --output out --dry-run) >same && ! grep "needs --allow" same &&
+        (cd 0 && "$P2POPT" node --swarm ../s/swarm.yaml --rank 1 --record ../2/out/sent.jsonl --dry-run) >other &&
+        said other "the table has changed"
+}
+check "a site that has another rank in the next swarm still knows its last table" other_rank
+new_site() {
+    sed -i 's/^previous:.*/previous: "1:0"/' swarm.yaml && needs_consent "new in this generation" &&
+        sed -i 's/"1:0"/"2:0"/' swarm.yaml && alone --dry-run && ! grep "needs --allow" 1.out
+}
+check "a new generation needs it only at the new sites" new_site
+
+# ---- the dry run and the record
+
+dry_run() {
+    tables 'treated = 1' && describe 3 && alone --dry-run && [ ! -e 1/out ] && ! grep -e mean -e "needs --allow" 1.out &&
+        said 1.out "node 0" "node 2" "rows: 40" 'levels "female", "male"' 'levels "no", "yes"' "warnings" "with masks" \
+            'column "treated" has one value here' "rows=11,level-rows=3,parameters=33%,sites=3"
+}
+check "the dry run lists the receivers, the readable facts and the exceptions of the masks" dry_run
+dry_run_unmasked() {
+    tables 'glucose = j' && describe 2 --data csv:label=ill,scale=range:mine.csv && alone --dry-run &&
+        said 1.out "40 values, mean 19.5" "minimum 0, maximum 39" '20 x "female"' "may compute rows"
+}
+check "without masks, it prints the sums themselves" dry_run_unmasked
+record() {
+    tables && describe 3 && alone --dry-run && head -n -1 1.out >expected && trains --json &&
+        head -n 1 1/out/sent.jsonl >start && said start "$(sed 's/"/\\"/g; s/$/\\n/' expected | tr -d '\n')" &&
+        said start "\"endpoint\":\"ipc://$work/" && ! grep -v '^{"time":"20[0-9-]*T[0-9:]*Z",' 1/out/sent.jsonl &&
+        said 1/out/sent.jsonl '"first","to":0,"message":"sum","from_rows":true' '"total","to":2,"message":"sum"' &&
+        [ "$(grep '"total","to":[0-9]' 1/out/sent.jsonl | json bytes | awk '{ sum += $1 } END { print sum }')" -ge \
+            "$(json bytes_out <1.out)" ]
+}
+check "the record has the text of the dry run, and all bytes with receivers and times" record
+unwritable() { alone --record /dev/full; is $? 1 status && said 1.err "record /dev/full cannot be written"; }
+check "a node that cannot write its record does not start" unwritable
+plan
