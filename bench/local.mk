@@ -1,6 +1,6 @@
 # make bench: measures the engine and the kernels; see bench/README.md.
 bench_programs = %D%/aggregator_bench %D%/compressor_bench %D%/convergence_bench %D%/engine_bench %D%/gradient_bench \
-	%D%/kernel_bench %D%/overlap_bench %D%/peers_ring %D%/cipher_bench %D%/search_grid %D%/sim_bench
+	%D%/kernel_bench %D%/mask_bench %D%/overlap_bench %D%/peers_ring %D%/cipher_bench %D%/search_grid %D%/sim_bench
 # make check builds the programs without running them, so that a change of an interface cannot break them unnoticed.
 check_PROGRAMS += $(bench_programs)
 bench_aggregator_bench_SOURCES = %D%/aggregator_bench.c %D%/bench.c %D%/bench.h
@@ -18,6 +18,8 @@ bench_gradient_bench_SOURCES = %D%/gradient_bench.c %D%/bench.c %D%/bench.h
 bench_gradient_bench_LDADD = libos.la libp2popt.la $(BLAS_LIBS)
 bench_kernel_bench_SOURCES = %D%/kernel_bench.c %D%/bench.c %D%/bench.h
 bench_kernel_bench_LDADD = libcore.la $(BLAS_LIBS)
+bench_mask_bench_SOURCES = %D%/mask_bench.c %D%/bench.c %D%/bench.h
+bench_mask_bench_LDADD = libcore.la
 bench_overlap_bench_SOURCES = %D%/overlap_bench.c tests/fault/relay.c tests/fault/relay.h %D%/bench.c %D%/bench.h
 bench_overlap_bench_LDADD = libcore.la -lpthread -lm
 bench_cipher_bench_SOURCES = %D%/cipher_bench.c %D%/bench.c %D%/bench.h

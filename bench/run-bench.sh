@@ -21,6 +21,7 @@ measure() {
     engine) bench/engine_bench ./p2popt ;;
     sim) bench/sim_bench ./p2popt ;;
     overlap) bench/overlap_bench ;;
+    masks) bench/mask_bench ;;
     peers) python_bench peers.py && bench/cipher_bench ;;
     link) "$(dirname "$0")/peers-on-a-link.sh" ;;
     compressors)
