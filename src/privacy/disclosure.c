@@ -135,6 +135,7 @@ write_masked(FILE *out, const p2pi_site *site)
         "  the sums of a column or a level that only this site has, such as a site effect, are those of this site\n",
         out);
     write_constant_columns(out, site->scan);
+    fputs("  a model to start from is readable if no other site has one\n", out);
     fputs("  each member can subtract its own share, and all other members together can compute that of this site\n",
           out);
 }
