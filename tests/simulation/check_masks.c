@@ -69,6 +69,7 @@ typedef struct {
     size_t victim;                                  /* is killed after round 2, and starts again; 0: none */
     void (*edit)(void);                             /* changes its table in between */
     int has_killed;
+    p2p_random *damage; /* changes a byte of one SUM message in 16; NULL: none */
     frame frames[FRAMES_MAX];
     size_t frame_count;
     p2p_event end[SITES];
@@ -120,6 +121,9 @@ record(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *dela
     (void)from, (void)delay;
     ck_assert_uint_lt(r->frame_count, FRAMES_MAX);
     ck_ok(p2pi_header_read(&f->header, packet->bytes, packet->len));
+    if (r->damage != NULL && f->header.kind == P2PI_SUM && below(r->damage, 16) < 1)
+        packet->bytes[P2PI_HEADER_BYTES + (size_t)below(r->damage, (double)f->header.payload)] ^=
+            (uint8_t)(1 << (int)below(r->damage, 8));
     f->to = to;
     f->payload = memcpy(malloc(f->header.payload + 1), packet->bytes + P2PI_HEADER_BYTES, f->header.payload);
     return 1;
@@ -442,6 +446,22 @@ START_TEST(a_neighbour_cannot_switch_the_masks_off)
 }
 END_TEST
 
+/* A member can falsify the sums. The nodes must still check each number before it becomes a length or an index. */
+START_TEST(damaged_sums_do_no_other_harm)
+{
+    p2p_random random = p2p_random_open(3, 0, 0, P2P_STREAM_CHANNEL);
+
+    for (int k = 0; k < 40; k++) {
+        run *r = new_run();
+
+        mask_count = 0;
+        r->damage = &random;
+        r->rounds = "3";
+        free_run(do_run(r));
+    }
+}
+END_TEST
+
 START_TEST(a_masked_node_sends_no_other_kind)
 {
     static const p2pi_kind allowed[] = { P2PI_HELLO, P2PI_WELCOME, P2PI_REFUSE,  P2PI_HEARTBEAT, P2PI_SUM,
@@ -595,6 +615,7 @@ main(void)
     tcase_add_test(tc, a_site_that_returns_changes_no_bit_and_repeats_no_mask);
     tcase_add_test(tc, a_site_with_another_table_cannot_return);
     tcase_add_test(tc, a_neighbour_cannot_switch_the_masks_off);
+    tcase_add_test(tc, damaged_sums_do_no_other_harm);
     tcase_add_test(tc, a_masked_node_sends_no_other_kind);
     tcase_add_loop_test(tc, a_column_may_have_any_scale, 0, 4);
     tcase_add_test(tc, a_constant_column_has_no_variance);
