@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [PART...], in the build folder.
 # Parts: engine sim overlap compressors alternatives memory aggregators gradients kernels
-# (default: all of these), convergence, gossip, peers, link, robust, strangers, language and torch
+# (default: all of these), convergence, gossip, peers, link, regression, robust, strangers, language and torch
 rows=bench/rows.tsv
 result=bench/results.json
 # As nodes run: a pool of waiting threads would take turns from what is measured.
@@ -38,9 +38,10 @@ measure() {
     gradients) bench/gradient_bench ;;
     torch) python_bench torch_bench.py ;;
     language) python_bench language_model.py ;;
+    regression) "${PYTHON:-python3}" "$(dirname "$0")/large_regression.py" ./p2popt ;;
     kernels) bench/kernel_bench ;;
     *)
-        echo "run-bench.sh: $1: expected engine, sim, overlap, peers, link, compressors, alternatives, memory, strangers, aggregators, convergence, gossip, gradients, kernels, robust, language or torch" >&2
+        echo "run-bench.sh: $1: expected engine, sim, overlap, peers, link, compressors, alternatives, memory, strangers, aggregators, convergence, gossip, gradients, kernels, regression, robust, language or torch" >&2
         return 2 ;;
     esac
 }

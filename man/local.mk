@@ -32,6 +32,7 @@ dist_man_MANS += \
 	%D%/p2popt-problems.7 \
 	%D%/p2popt-numpy.7 \
 	%D%/p2popt-python.7 \
+	%D%/p2popt-regression.7 \
 	%D%/p2popt-run-files.5 \
 	%D%/p2popt-run.1 \
 	%D%/p2popt-solve.1 \

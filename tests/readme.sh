@@ -45,12 +45,13 @@ coefficient() { json coefficients <ulm/model.json | json "$1"; }
 model() { json "$1" <ulm/model.json; }
 measure() { "$P2POPT" predict --model ulm/model.json --json new.csv 2>/dev/null | json "$1"; }
 probability() { sed -n "$(($1 + 1))s/.*,//p" predictions.csv; }
+error() { awk -F, -v term="$1" '$1 == term { print $3 }' ulm/coefficients.csv; }
 agrees() {
     while read -r kind name expected; do
         echo "$kind $name $expected $($kind "$name")"
     done <reference.txt | awk 'NF != 4 || ($3 - $4) ^ 2 > 1e-12 { print; wrong = 1 } END { exit wrong || NR == 0 }'
 }
-check "coefficients, probabilities, accuracy and AUC agree with scikit-learn to 1e-6" agrees
+check "coefficients, standard errors, probabilities, accuracy and AUC agree with statsmodels to 1e-6" agrees
 described() {
     is "$(model sites | json rows | xargs)" "300 220 140" rows && is "$(model classes)" '["healthy","ill"]' classes &&
         is "$(model reached) $(model failed_sites) $(model f_is_estimate)" "true [] false" run &&

@@ -42,6 +42,7 @@ p2popt_SOURCES = \
 	%D%/plot/calibration_chart.c %D%/plot/calibration_chart.h \
 	%D%/plot/curve_chart.c %D%/plot/curve_chart.h \
 	%D%/plot/curve_set.c %D%/plot/curve_set.h \
+	%D%/plot/forest_chart.c %D%/plot/forest_chart.h \
 	%D%/plot/plot_command.c \
 	%D%/plot/runs_page.c %D%/plot/runs_page.h \
 	%D%/run/coefficient_table.c %D%/run/coefficient_table.h \

@@ -192,6 +192,14 @@ put_x_ticks(FILE *script, const plot_chart *chart, double centimetres)
                                           : 10));
 }
 
+static void
+put_size(FILE *script, const picture_format *format, double width, double height)
+{
+    fprintf(script, "set encoding utf8\nset terminal %s background 'white' size ", format->terminal);
+    fprintf(script, format->size, width * format->units, height * format->units);
+    fprintf(script, "\nset pointsize %g\n", format->marker);
+}
+
 /* The legend is below the axes, where it hides no curve. The picture grows with it. Lengths are in centimetres. */
 static void
 put_terminal(FILE *script, const plot_chart *chart, const picture_format *format)
@@ -208,9 +216,7 @@ put_terminal(FILE *script, const plot_chart *chart, const picture_format *format
         width = fmax(width, entry + margins);
     columns = fmax(floor((width - margins) / entry), 1);
     height = 2 + 0.5 * width + row * (ceil((double)entries / columns) + 2 * (*chart->title != '\0'));
-    fprintf(script, "set encoding utf8\nset terminal %s background 'white' size ", format->terminal);
-    fprintf(script, format->size, width * format->units, height * format->units);
-    fprintf(script, "\nset pointsize %g\n", format->marker);
+    put_size(script, format, width, height);
     fprintf(script, "set key below Left reverse noenhanced samplen 2.5 spacing 1.1 height 1.2 maxcols %.0f\n",
             columns);
     put_x_ticks(script, chart, width - margins);
@@ -247,6 +253,110 @@ put_chart(FILE *script, const plot_chart *chart)
     fputs(points > 0 ? "    keyentry notitle\n" : "    NaN notitle\n", script);
 }
 
+/* ---- forest plots */
+
+static double
+place_of(const plot_axis *axis, double value)
+{
+    return !fits(axis, value) ? 0 : axis->logarithmic ? log10(value) : value;
+}
+
+/* The range includes the value without an effect. A logarithmic axis gets ticks such as 0.5, 1 and 2. */
+static void
+put_forest_range(FILE *script, const plot_chart *chart)
+{
+    const int is_log = chart->x.logarithmic;
+    double low = 0, high = 0, margin;
+
+    for (const plot_series *s = chart->series; s < chart->series + chart->count; s++) {
+        low = fmin(low, fmin(place_of(&chart->x, s->points->x), place_of(&chart->x, s->points->low)));
+        high = fmax(high, fmax(place_of(&chart->x, s->points->x), place_of(&chart->x, s->points->high)));
+    }
+    margin = high > low ? (high - low) / 20 : 1;
+    fprintf(script, "set xrange [%.9g:%.9g]\n", is_log ? pow(10, low - margin) : low - margin,
+            is_log ? pow(10, high + margin) : high + margin);
+    if (is_log && high - low < 0.7)
+        fputs("set xtics nologscale autofreq\nunset mxtics\n", script);
+    else if (is_log && high - low < 3)
+        fputs("set xtics (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500, "
+              "1000)\n",
+              script);
+}
+
+/* The label of a tick is a format, so '%' is doubled. */
+static void
+put_tick_label(FILE *script, const char *text)
+{
+    char label[1024], *end = label;
+
+    for (; *text != '\0' && end < label + sizeof label - 2; text++)
+        end = stpcpy(end, *text == '%' ? "%%" : (char[]){ *text, '\0' });
+    *end = '\0';
+    put_text(script, label);
+}
+
+static void
+put_forest_rows(FILE *script, const plot_chart *chart)
+{
+    fputs("set ytics scale 0 noenhanced (", script);
+    for (size_t i = 0; i < chart->count; i++) {
+        put_tick_label(script, chart->series[i].label);
+        fprintf(script, " %zu%s", i, i + 1 < chart->count ? ", " : ")\n$rows << END\n");
+    }
+    for (size_t i = 0; i < chart->count; i++) {
+        const plot_point *p = chart->series[i].points;
+
+        if (fits(&chart->x, p->x))
+            fprintf(script, "%.9g %zu %.9g %.9g\n", p->x, i, fits(&chart->x, p->low) ? p->low : p->x,
+                    fits(&chart->x, p->high) ? p->high : p->x);
+    }
+    fputs("END\n", script);
+}
+
+static void
+put_forest_terminal(FILE *script, const plot_chart *chart, const picture_format *format)
+{
+    const double row = 0.55, margins = 2;
+
+    put_size(script, format, chart->width > 0 ? chart->width : 14,
+             margins + row * (double)(chart->count + 2 * (*chart->title != '\0')));
+}
+
+static void
+put_forest(FILE *script, const plot_chart *chart)
+{
+    fputs("set border 1 linewidth 0.8\nset tics out nomirror scale 0.6, 0.3\nset errorbars small\nunset key\n"
+          "set grid noxtics ytics linetype 1 linecolor rgb '#e2e2e2' linewidth 0.6\nset title ",
+          script);
+    put_text(script, chart->title);
+    fputs(" noenhanced\n", script);
+    put_axis(script, 'x', &chart->x);
+    put_forest_range(script, chart);
+    put_forest_rows(script, chart);
+    fprintf(script, "set format x '%%g'\nset yrange [%zu - 0.5:-0.5]\n", chart->count);
+    fprintf(script, "set arrow from %d, graph 0 to %d, graph 1 nohead dashtype 2 linecolor rgb '#333333'\n",
+            chart->x.logarithmic, chart->x.logarithmic);
+    fprintf(script, "plot $rows using 1:2:3:4 with xerrorbars linecolor rgb '#%s' linewidth 1.6 pointtype 5\n",
+            colours[0]);
+}
+
+/* ---- scripts */
+
+/* picture: its path; NULL: standard output. */
+static void
+put_script(FILE *script, const plot_chart *chart, const picture_format *format, const char *picture)
+{
+    const int is_forest = chart->style == PLOT_FOREST;
+
+    (is_forest ? put_forest_terminal : put_terminal)(script, chart, format);
+    if (picture != NULL) {
+        fputs(*picture == '|' ? "set output './'." : "set output ", script); /* '|' would start a command */
+        put_text(script, picture);
+        fputc('\n', script);
+    }
+    (is_forest ? put_forest : put_chart)(script, chart);
+}
+
 p2p_status
 plot_write_script(const plot_chart *chart, const char *picture, const char *path)
 {
@@ -256,11 +366,7 @@ plot_write_script(const plot_chart *chart, const char *picture, const char *path
 
     if ((st = find_format(&format, picture)) != P2P_OK || (st = output_begin_path(&script, path)) != P2P_OK)
         return st;
-    put_terminal(script.stream, chart, format);
-    fputs(*picture == '|' ? "set output './'." : "set output ", script.stream); /* '|' would start a command */
-    put_text(script.stream, picture);
-    fputc('\n', script.stream);
-    put_chart(script.stream, chart);
+    put_script(script.stream, chart, format, picture);
     return output_commit(&script);
 }
 
@@ -300,8 +406,7 @@ plot_write(const plot_chart *chart, const char *path)
         return st;
     if ((script = tmpfile()) == NULL)
         return p2p_fail(P2P_EIO, "%s: no temporary file: %s", path, strerror(errno));
-    put_terminal(script, chart, format);
-    put_chart(script, chart);
+    put_script(script, chart, format, NULL);
     if (ferror(script) || fflush(script) != 0 || lseek(fileno(script), 0, SEEK_SET) != 0)
         st = p2p_fail(P2P_EIO, "%s: the script for gnuplot cannot be written: %s", path, strerror(errno));
     else if ((st = output_begin_path(&picture, path)) == P2P_OK && (st = run_gnuplot(script, &picture)) == P2P_OK)

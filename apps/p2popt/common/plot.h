@@ -37,7 +37,8 @@ typedef struct {
 typedef enum {
     PLOT_LINES,  /* a line with a few markers for each series, and its range as a band */
     PLOT_POINTS, /* a line with a marker at each point */
-    PLOT_BARS    /* a bar for each point, with its range as an error bar. The x axis has no scale */
+    PLOT_BARS,   /* a bar for each point, with its range as an error bar. The x axis has no scale */
+    PLOT_FOREST  /* a row for each series, with its label. Its one point has x, and low and high belong to x */
 } plot_style;
 
 typedef struct {

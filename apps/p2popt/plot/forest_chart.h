@@ -1,0 +1,20 @@
+/* The forest plot of a model: the ratio or the estimate of each feature, with its interval. */
+#ifndef FOREST_CHART_H
+#define FOREST_CHART_H
+
+#include "common/plot.h"
+
+typedef struct {
+    plot_chart chart; /* the caller sets title and width */
+    p2p_model *model;
+    plot_series *series;
+    plot_point *points;
+    p2p_text *names;
+    char label[80];
+} forest_chart;
+
+/** path: a model.json or its folder. Clear the chart afterwards, also after an error. P2P_EINVAL: it has no table. */
+p2p_status forest_chart_read(forest_chart *self, const char *path);
+void forest_chart_clear(forest_chart *self);
+
+#endif
