@@ -8,6 +8,7 @@ python_modules = \
 	%D%/p2popt/_units.py \
 	%D%/p2popt/aggregator.py \
 	%D%/p2popt/coefficients.py \
+	%D%/p2popt/command.py \
 	%D%/p2popt/compressor.py \
 	%D%/p2popt/errors.py \
 	%D%/p2popt/model.py \
@@ -40,9 +41,9 @@ python_torch_modules = \
 	%D%/p2popt/torch/_watch.py \
 	%D%/p2popt/torch/data_parallel.py \
 	%D%/p2popt/torch/optimizer.py
-python_build_files = %D%/declarations.py %D%/pyproject.toml %D%/setup.py
+python_build_files = %D%/declarations.py pyproject.toml setup.py
 EXTRA_DIST += $(python_modules) $(python_torch_modules) $(python_build_files) %D%/tests
-CLEANFILES += %D%/_p2popt_cffi.py %D%/p2popt-*.whl
+CLEANFILES += %D%/_p2popt_cffi.py
 
 pythonpackagedir = $(pythondir)/p2popt
 pythontorchdir = $(pythonpackagedir)/torch
@@ -56,10 +57,3 @@ endif
 %D%/_p2popt_cffi.py: %D%/declarations.py $(include_HEADERS) $(p2poptinclude_HEADERS) p2popt.pc
 	$(AM_V_GEN)$(MKDIR_P) %D% && \
 		CPP='$(CC) -E' $(PYTHON) $(srcdir)/%D%/declarations.py $@.new '$(libdir)' >/dev/null && mv -f $@.new $@
-
-# The wheel is built in a copy, because setuptools writes into the folder of the sources.
-.PHONY: wheel
-wheel:
-	$(AM_V_GEN)copy=$$(mktemp -d) && trap 'rm -rf "$$copy"' EXIT && \
-		cp -R $(srcdir)/include $(srcdir)/%D% "$$copy" && cp $(srcdir)/LICENSE "$$copy/%D%" && chmod -R u+w "$$copy" && \
-		CPP='$(CC) -E' $(PYTHON) -m build --wheel --no-isolation --outdir %D% "$$copy/%D%"

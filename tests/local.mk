@@ -126,4 +126,4 @@ message_digests_LDADD = libcore.la
 message_digests_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_engine_hear
 EXTRA_DIST += %D%/messages.txt
 
-EXTRA_DIST += %D%/regression %D%/swarm/models %D%/swarm/sites
+EXTRA_DIST += %D%/regression %D%/swarm/models %D%/swarm/sites %D%/wheel

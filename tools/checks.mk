@@ -1,6 +1,6 @@
 # The checks of tools/setup, as jobs of one make in build/. They share -j, so no processor waits for the end of a check.
 # NAME.out is the output of a check, and NAME.result has its numbers of passed and failed tests.
-.PHONY: gcc clang sanitize frameworks launchers valgrind arm64 armhf
+.PHONY: wheels gcc clang sanitize frameworks launchers valgrind arm64 armhf
 
 # suites FOLDER ARGUMENTS-OF-MAKE: shows the line of each suite when the suite ends. A make that fails counts as a
 # failure, also if no test has failed.
@@ -34,6 +34,15 @@ launchers: $(filter gcc frameworks,$(MAKECMDGOALS))
 
 valgrind: $(filter gcc frameworks launchers,$(MAKECMDGOALS))
 	$(call suites,gcc,check-valgrind)
+
+# The wheel has its own build. Its test uses no build folder.
+wheels:
+	@echo "== $@: building and testing"
+	@MAKEFLAGS= JOBS=1 AUDITWHEEL='$(FRAMEWORKS)/bin/auditwheel' ../tools/make-wheel "$$PWD/wheel" >$@.out 2>&1 && \
+		SRCDIR=$$(cd .. && pwd) ../tests/wheel/wheel.sh >>$@.out 2>&1 || echo "not ok - the wheel is built" >>$@.out
+	@if grep -q '^not ok' $@.out; then tail -n 60 $@.out; else sed -n 's/^ok [0-9]* -/$@: ok  /p' $@.out; fi
+	@awk '/# SKIP/ { s++; next } /^ok/ { p++ } /^not ok/ { f++ } \
+		END { printf "%d passed, %d failed, %d skipped\n", p, f, s }' $@.out >$@.result
 
 arm64 armhf:
 	+@if $(MAKE) -C $@ libcore.la >$@.out 2>&1; then \

@@ -137,7 +137,7 @@ P2P_API const char *p2p_data_unequal(const p2p_data *self);
 
 /**
  * Path of an installed file ("data/breast-cancer.svm.gz"): in the first of the folders in P2POPT_DATADIR (separated by
- * ':') that has it, else in the configured folder, whether it is there or not. P2P_ENOSPC.
+ * ':') that has it, else in ../share/p2popt beside the library, else in the configured folder. P2P_ENOSPC.
  */
 P2P_API p2p_status p2p_data_locate(char *path, size_t cap, const char *relative);
 

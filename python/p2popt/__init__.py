@@ -8,6 +8,7 @@ from ._launch import launcher
 from ._library import __version__
 from .aggregator import Aggregator, aggregate
 from .coefficients import Statistics, Term
+from .command import init, keygen
 from .compressor import Compressor, compress
 from .errors import Diverged, Error, InvalidArgument, NotSupported, ProtocolError, Refused, RunEnded, Timeout
 from .model import Model, load_model
@@ -42,6 +43,8 @@ __all__ = [
     "__version__",
     "aggregate",
     "compress",
+    "init",
+    "keygen",
     "launcher",
     "load_model",
     "plot",

@@ -1,18 +1,20 @@
 """Loads libp2popt, and converts between Python values and C values."""
 
 import os
+from pathlib import Path
 from typing import Any
 
 import _p2popt_cffi
 import numpy as np
 
 SONAME = "libp2popt.so.1"
+NATIVE = Path(__file__).parent / "_native"  # only in the package of pip
 ffi = _p2popt_cffi.ffi
 
 
 def _load() -> Any:
-    """Try P2POPT_LIBRARY, then the folder of `make install`, then the search path of the system."""
-    installed = os.path.join(getattr(_p2popt_cffi, "LIBDIR", ""), SONAME)
+    """Try P2POPT_LIBRARY, then the folder of pip or of `make install`, then the search path of the system."""
+    installed = os.path.join(getattr(_p2popt_cffi, "LIBDIR", NATIVE / "lib"), SONAME)
     path = os.environ.get("P2POPT_LIBRARY") or (installed if os.path.exists(installed) else SONAME)
     try:
         library = ffi.dlopen(path)

@@ -1,10 +1,9 @@
-"""The installation, the wheel, and the code of the manual pages."""
+"""The installation, and the code of the manual pages."""
 
 import contextlib
 import os
 import subprocess
 import sys
-import zipfile
 from pathlib import Path
 
 import pytest
@@ -26,17 +25,6 @@ def tutorial(name):
 
 def modules_in(folder):
     return {path.relative_to(folder) for path in folder.glob("p2popt/**/*.py")}
-
-
-def test_the_wheel_is_pure_and_complete(tmp_path, monkeypatch):
-    pytest.importorskip("build.env")
-    make("wheel", f"PYTHON={sys.executable}")
-    with zipfile.ZipFile(f"{os.environ['BUILDDIR']}/python/p2popt-{p2popt.__version__}-py3-none-any.whl") as wheel:
-        wheel.extractall(tmp_path)
-    assert modules_in(tmp_path) == modules_in(SOURCE / "python")
-    monkeypatch.setenv("PYTHONPATH", str(tmp_path))
-    program = "import sys, p2popt; p2popt.Swarm(2); assert not {'torch', 'sklearn', 'networkx'} & set(sys.modules)"
-    subprocess.run([sys.executable, "-c", program], check=True)
 
 
 def test_two_computers_train_with_the_installed_package(tmp_path, monkeypatch):

@@ -2,10 +2,20 @@
 
 #include "base/os/os_process.h"
 
+#include <dlfcn.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+
+const char *
+p2pi_os_own_library(void)
+{
+    static const char anchor;
+    Dl_info info;
+
+    return dladdr(&anchor, &info) != 0 ? info.dli_fname : NULL;
+}
 
 size_t
 p2pi_os_processors(void)

@@ -7,6 +7,9 @@
 /** The path of the running program. It stays valid if the file is replaced. */
 #define P2PI_OS_OWN_PROGRAM "/proc/self/exe"
 
+/** Returns the path by which this library was loaded, or NULL. */
+const char *p2pi_os_own_library(void);
+
 /** Returns the number of processors on which this thread may run, at least 1. */
 size_t p2pi_os_processors(void);
 

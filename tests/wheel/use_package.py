@@ -1,0 +1,39 @@
+"""Uses the installed wheel after numpy, pyzmq and torch have loaded their own BLAS, libzmq and libsodium."""
+
+import concurrent.futures
+from pathlib import Path
+
+import numpy as np
+import torch
+import zmq
+
+import p2popt
+import p2popt.torch
+
+zmq.curve_keypair()
+np.linalg.eigh(np.eye(3))
+p2popt.solve([[0], [1], [3]], [0, 1, 2], "ridge", nodes=3)
+
+sites = ["alice", "bob"]
+keys = [p2popt.keygen(f"{site}.cert") for site in sites]
+description = p2popt.init("swarm", site=[f"{site}.cert" for site in sites])
+description.write_text(description.read_text().replace("tcp://127.0.0.1:", "ipc://"))
+
+
+def train(key, label):
+    model = p2popt.torch.DataParallel(torch.nn.Linear(1, 1, bias=False), p2popt.Swarm.read(description, key))
+    optimiser = torch.optim.SGD(model.parameters(), lr=0.2)
+    for _ in range(60):
+        optimiser.zero_grad()
+        ((model(torch.ones(1)) - label) ** 2).sum().backward()
+        optimiser.step()
+    model.leave()
+    return model.module.weight.item()
+
+
+with concurrent.futures.ThreadPoolExecutor() as threads:
+    np.testing.assert_allclose(list(threads.map(train, keys, [1.0, 3.0])), 2, atol=1e-3)
+
+loaded = [line.split()[-1] for line in Path("/proc/self/maps").read_text().splitlines()]
+for library in "libzmq", "libsodium", "libopenblas":
+    assert any(f"p2popt.libs/{library}" in path for path in loaded), library
