@@ -315,6 +315,19 @@ def test_a_constant_buffer_takes_no_bytes():
     assert max(simulated(node, 2)) < 10000
 
 
+def test_too_many_changed_buffers_are_refused():
+    def node(swarm, rank):
+        module = network()
+        module.register_buffer("queue", torch.zeros(20000))
+        model = DataParallel(module, swarm)
+        loss = loss_of(model, rank, 0)
+        module.queue += 1
+        loss.backward()
+
+    with pytest.raises(p2popt.NotSupported, match="or buffers='local'"):
+        simulated(node, 1)
+
+
 def test_a_bucket_leaves_during_the_backward_pass():
     """The node has its own thread, so it sends while the hook of the first layer waits."""
 

@@ -85,9 +85,14 @@ def test_nodes_and_sites_have_the_weights_of_ddp(processes):
 def test_replicas_that_would_drift_are_refused(processes):
     def process(_rank):
         ddp, swarm = DistributedDataParallel(network()), p2popt.Swarm(2, rank=0)
-        for wrap in lambda: Optimizer(momentum(ddp), ddp, swarm), lambda: DataParallel(nn.Sequential(ddp), swarm):
+        for mistake in (
+            lambda: Optimizer(momentum(ddp), ddp, swarm),
+            lambda: Optimizer(momentum(ddp), ddp.module, swarm).connect(),
+            lambda: DataParallel(nn.Sequential(ddp), swarm),
+            lambda: DistributedDataParallel(DataParallel(network(), swarm))(torch.ones(8)),
+        ):
             with pytest.raises(p2popt.NotSupported, match="replicas would drift apart"):
-                wrap()
+                mistake()
 
     processes(1, process)
 

@@ -6,15 +6,17 @@ from typing import Callable, Iterable
 import numpy as np
 import torch
 
+from ..errors import NotSupported
 from ._encoding import size_of, tensor_of
+from ._note import longest_payload
 from ._vector import bytes_of
 
 
 class Buffers:
     """A message has one bit for each buffer, and then the exact values of the changed ones."""
 
-    def __init__(self, lookup: Callable[[], list[torch.Tensor]]) -> None:
-        self._lookup = lookup
+    def __init__(self, lookup: Callable[[], list[torch.Tensor]], vector_bytes: int) -> None:
+        self._lookup, self._limit = lookup, longest_payload(vector_bytes)
         self.remember()
 
     def remember(self) -> None:
@@ -30,6 +32,8 @@ class Buffers:
         buffers = self._lookup()
         news = list(map(self._is_news, buffers, self._common))
         values = [bytes_of(buffer).data for buffer, new in zip(buffers, news) if new]
+        if (size := sum(map(len, values))) > self._limit:
+            raise NotSupported(f"changed buffers of {size} bytes: expected at most {self._limit}, or buffers='local'")
         return b"".join([np.packbits(np.array(news, bool)).data, *values])
 
     def merge(self, messages: Iterable[bytes]) -> None:

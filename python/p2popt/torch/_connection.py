@@ -7,7 +7,7 @@ from typing import Any, Callable
 import torch
 
 from ..swarm import Swarm
-from ._mistakes import logger
+from ._mistakes import check_no_outer_ddp, logger
 from ._replica import Replica
 from ._selection import mask_of, parameters_of
 
@@ -47,6 +47,7 @@ class Connection:
     def open(self) -> Replica:
         """Return the present run. Connect if there is none."""
         if self.replica is None:
+            check_no_outer_ddp(self._model)
             if self._earlier is None and not any(mask_of(self.optimizer)):  # during the turn of another optimizer
                 self.saved = {"mask": self._first_mask, **self.saved}
             with torch.inference_mode(False):

@@ -80,7 +80,7 @@ class Exchange:
         self._references = References(state.trained) if _is_biased(swarm) else None
         self._members = saved.get("members", [])  # of the references
         self._resume(saved)
-        self._buffers, self._watch = Buffers(state.buffers), Watch(state, self._rank)
+        self._buffers, self._watch = Buffers(state.buffers, self.result.x.nbytes), Watch(state, self._rank)
         self._history = _hash(state.digest(), state.frozen_digest(), self.steps)
         self._since, self._norm, self._starts = 0, 0.0, True
         self._notes: dict[int, Note] = {}  # of the last round
@@ -184,13 +184,11 @@ class Exchange:
         """Send the final gradient of a parameter. None stands for zeros. Layer 0 waits for the note."""
         self._check_running()
         piece = self._g.pieces[index]
-        vector = self._references.input.pieces[index] if self._references else piece
         if gradient is None:
-            vector.zero_()
+            values = piece.zero_()
         else:
-            vector.copy_(real(gradient.to_dense() if gradient.is_sparse else gradient))
-        if self._references:
-            piece.copy_(vector.add_(self._references.shift.pieces[index]))
+            values = real(gradient.to_dense() if gradient.is_sparse else gradient).cpu()
+        piece.copy_(self._references.shift(index, values) if self._references else values)
         self._norm += float(torch.dot(piece.view(-1), piece.view(-1)))
         if not math.isfinite(self._norm):
             piece.zero_()

@@ -4,7 +4,7 @@ import functools
 import struct
 from typing import Iterator
 
-from ._note import Note
+from ._note import Note, longest_payload
 from ._state import State
 
 _LONGEST = 2**24  # bytes of a piece
@@ -17,7 +17,7 @@ class Handover:
     def __init__(self, state: State, vector_bytes: int) -> None:
         self.frozen = state.frozen_digest()
         self._dump = functools.cache(state.dump)
-        self._piece = min(2**15 + 4 * vector_bytes, _LONGEST)  # within the limit of Node.attach
+        self._piece = min(longest_payload(vector_bytes), _LONGEST)
         self._outgoing: dict[int, Iterator[bytes]] = {}
         self._source, self._received = b"", bytearray()
 

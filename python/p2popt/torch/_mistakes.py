@@ -1,9 +1,11 @@
 """Checks and messages for common mistakes of a training script."""
 
+import gc
 import logging
 import sys
 
 import torch
+from torch.nn.parallel import DistributedDataParallel
 
 from ..errors import InvalidArgument, NotSupported
 
@@ -16,6 +18,7 @@ OTHER_WEIGHTS = (
     "load the same weights, or set the same seed for the model, at all nodes"
 )
 OTHER_FILE = "node %d has loaded the checkpoint of node %d"
+_SITE = "for several devices in a site, use p2popt.torch.DataParallel(DistributedDataParallel(model), swarm)"
 
 logger = logging.getLogger("p2popt")
 
@@ -38,14 +41,24 @@ def _is_instance(value: object, module: str, name: str) -> bool:
 def check_model(model: torch.nn.Module) -> None:
     """The node needs whole parameters, of which no other process has a replica."""
     check_type(model, torch.nn.Module)
-    site = "for several devices in a site, use p2popt.torch.DataParallel(DistributedDataParallel(model), swarm)"
     sharded = [n for n, p in model.named_parameters() if _is_instance(p, "torch.distributed.tensor", "DTensor")]
     for name, module in model.named_modules(prefix="model"):
         if _is_instance(module, "torch.distributed.fsdp", "FullyShardedDataParallel"):
             sharded.append(name)
-        if isinstance(module, torch.nn.parallel.DistributedDataParallel):
-            raise NotSupported(f"{name} is a DistributedDataParallel, whose replicas would drift apart: {site}")
+        if isinstance(module, DistributedDataParallel):
+            raise NotSupported(f"{name} is a DistributedDataParallel, whose replicas would drift apart: {_SITE}")
     if sharded:
-        raise NotSupported(f"{sharded[0]} is sharded, but a node needs whole parameters: {site}")
+        raise NotSupported(f"{sharded[0]} is sharded, but a node needs whole parameters: {_SITE}")
     if any(map(torch.nn.parameter.is_lazy, model.parameters())):
         raise InvalidArgument("the model has lazy parameters: run one forward pass before you use p2popt")
+
+
+def check_no_outer_ddp(model: torch.nn.Module) -> None:
+    """A module does not know its wrappers, so the garbage collector lists them."""
+    if not torch.distributed.is_available() or not torch.distributed.is_initialized():
+        return
+    gc.collect()
+    parameters = set(model.parameters())
+    for ddp in gc.get_objects():
+        if issubclass(type(ddp), DistributedDataParallel) and ddp is not model and parameters & set(ddp.parameters()):
+            raise NotSupported(f"a DistributedDataParallel has the model, and its replicas would drift apart: {_SITE}")

@@ -6,6 +6,11 @@ import struct
 _HEAD = struct.Struct("<8sQQQd??III")
 
 
+def longest_payload(vector_bytes: int) -> int:
+    """Half of the constant in the limit of `Node.attach` remains for the other members of a note."""
+    return min(2**15 + 4 * vector_bytes, 2**29)
+
+
 @dataclasses.dataclass
 class Note:
     history: bytes  # digest of the first model and of all mean gradients. Nodes with the same one have the same state

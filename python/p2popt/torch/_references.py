@@ -21,17 +21,21 @@ _OUTLIER = 100  # growth of a squared norm within one round
 
 class References:
     def __init__(self, parameters: Mapping[str, torch.Tensor]) -> None:
-        self.input = Vector(parameters)  # u_i
-        self.shift = Vector(parameters)  # e_i - h_i
-        self._own, self._common = torch.zeros_like(self.shift.whole), torch.zeros_like(self.shift.whole)
+        self._input = Vector(parameters)  # u_i
+        self._shift = Vector(parameters)  # e_i - h_i
+        self._own, self._common = torch.zeros_like(self._shift.whole), torch.zeros_like(self._shift.whole)
         self.age = 0  # updates since the last reset
         self._norm = math.inf
 
     def reset(self) -> None:
         if self.age > 0:
-            for vector in self.shift.whole, self._own, self._common:
+            for vector in self._shift.whole, self._own, self._common:
                 vector.zero_()
         self.age, self._norm = 0, math.inf
+
+    def shift(self, index: int, gradient: torch.Tensor) -> torch.Tensor:
+        """Return u_i of one parameter."""
+        return torch.add(gradient, self._shift.pieces[index], out=self._input.pieces[index])
 
     def complete(self, mean: torch.Tensor) -> None:
         """Turn the mean of the messages into the result."""
@@ -51,14 +55,14 @@ class References:
             if self.age % _MEMORY == 0:  # Rounding errors would otherwise accumulate between h and the h_i.
                 own.mul_(keep)
                 common.mul_(keep)
-            torch.sub(self.input.whole[at].sub_(sent[at]).mul_(keep), own, out=self.shift.whole[at])
+            torch.sub(self._input.whole[at].sub_(sent[at]).mul_(keep), own, out=self._shift.whole[at])
 
     def dump(self) -> list[Any]:
-        return [self.age, self._norm, self.shift.whole, self._own, self._common]
+        return [self.age, self._norm, self._shift.whole, self._own, self._common]
 
     def load(self, state: list[Any]) -> None:
         """The state of a model with other trained parameters is ignored."""
         if state[2].shape == self._own.shape:
             self.age, self._norm, *values = state
-            for vector, value in zip([self.shift.whole, self._own, self._common], values):
+            for vector, value in zip([self._shift.whole, self._own, self._common], values):
                 vector.copy_(value)

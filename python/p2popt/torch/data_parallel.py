@@ -16,7 +16,7 @@ from ..swarm import Swarm
 from ._backward import Backward
 from ._encoding import decode, encode
 from ._exchange import Exchange, describe
-from ._mistakes import check_buffers, check_model, check_type
+from ._mistakes import check_buffers, check_model, check_no_outer_ddp, check_type
 from ._site import Site, leads
 from ._state import State
 
@@ -113,6 +113,7 @@ class DataParallel(torch.nn.Module):
             return Exchange(self._swarm, self._state, self._saved)
 
         if self._backward.link is None:
+            check_no_outer_ddp(self.module)
             with torch.inference_mode(False):
                 self._backward.link = Site(self.module, self._state, connect) if self._is_site else connect()
                 self._saved = {}
