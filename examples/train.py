@@ -5,26 +5,30 @@ from torch import nn
 
 import p2popt.torch
 
-torch.manual_seed(1)
+torch.manual_seed(1)  # the same weights at all nodes
 model = nn.Sequential(nn.Linear(2, 256), nn.ReLU(), nn.Linear(256, 2))
-opt = torch.optim.SGD(model.parameters(), lr=0.02, momentum=0.5)
 
 swarm = p2popt.Swarm.read("swarm/swarm.yaml")
-opt = p2popt.torch.Optimizer(opt, model, swarm)
+model = p2popt.torch.DataParallel(model, swarm)
+
+opt = torch.optim.AdamW(model.parameters(), lr=0.01)
+model.register(opt)  # for a node that returns after a failure
+torch.manual_seed(swarm.rank)  # other batches at each node
 
 
 def label(x):
     return (x.norm(dim=1) < 1.2).long()
 
 
-while opt.round < 500:
+while model.round < 300:
     x = torch.randn(64, 2)
     x[:, 0] = x[:, 0].abs() * (-1) ** swarm.rank
     opt.zero_grad()
     nn.functional.cross_entropy(model(x), label(x)).backward()
     opt.step()
-opt.leave()
+model.leave()
 
+torch.manual_seed(2)
 x = torch.randn(10000, 2)
 right = (model(x).argmax(1) == label(x)).float().mean()
-print(f"accuracy {right:.3f} on the whole plane, {opt.report.bytes_out} bytes sent")
+print(f"accuracy {right:.3f} on the whole plane, {model.report.bytes_out} bytes sent")

@@ -123,7 +123,7 @@ class Simulation:
     def run(self, function: Callable[[Swarm, int], T]) -> list[T]:
         """Call function(swarm, rank) for each node, and return the results in the order of rank.
 
-        The function gives its swarm to a `Node` or to a `p2popt.torch.Optimizer`, which is closed when the function
+        The function gives its swarm to a `Node` or to a class of `p2popt.torch`, which is closed when the function
         returns. The functions take turns, so they must not wait for each other by locks or queues. They share global
         state, such as the random numbers of torch. An exception in one function ends all, and is raised here.
         """

@@ -1,4 +1,4 @@
-"""Lightning and Accelerate give the same model as a plain loop with averaged parameters."""
+"""Lightning and Accelerate give the same model as a plain loop that averages gradients or parameters."""
 
 import numpy as np
 import pytest
@@ -9,15 +9,15 @@ from processes import run
 from torch import nn
 from training import exact_swarm, flat, loss_of, momentum, network
 
-from p2popt.torch import Optimizer
+from p2popt.torch import DataParallel, Optimizer
 
 STEPS = 10
 LIMIT = 2.0  # of the norm of a gradient
-precisions = pytest.mark.parametrize("precision", ["32", "bf16", "16"])
+cases = pytest.mark.parametrize("kind, precision", [(Optimizer, "32"), (DataParallel, "bf16"), (DataParallel, "16")])
 
 
 def loss_at(model, rank, step, precision):
-    """The gradient grows slowly, so the overlap takes none for an outlier. One step overflows with loss scaling."""
+    """The gradient grows, so that it is clipped. One step overflows with loss scaling."""
     return 1.25**step * loss_of(model, rank, step) * (np.inf if (rank, step, precision) == (1, 4, "16") else 1)
 
 
@@ -25,17 +25,27 @@ def schedule(optimizer):
     return torch.optim.lr_scheduler.ExponentialLR(optimizer, 0.9)
 
 
-def check(node, precision):
-    models = [network(), network()]
+def wrap(kind, model, swarm):
+    """Return the model, the optimizer, and the one of them that has the node."""
+    if kind is Optimizer:
+        optimizer = Optimizer(momentum(model), model, swarm)
+        return model, optimizer, optimizer
+    model = DataParallel(model, swarm)
+    return model, momentum(model), model
+
+
+def check(node, kind, precision):
+    models = [network() for _ in range(2 if kind is Optimizer else 1)]
     optimizers = list(map(momentum, models))
     for step in range(STEPS):
-        for rank, (model, optimizer) in enumerate(zip(models, optimizers)):
+        for own, (model, optimizer) in enumerate(zip(models, optimizers)):
+            ranks = [own] if kind is Optimizer else [0, 1]
             optimizer.param_groups[0]["lr"] = 0.05 * 0.9**step
             optimizer.zero_grad()
-            loss_at(model, rank, step, precision).backward()
+            (sum(loss_at(model, rank, step, precision) for rank in ranks) / len(ranks)).backward()
             if nn.utils.clip_grad_norm_(model.parameters(), LIMIT).isfinite():
                 optimizer.step()
-        for a, b in zip(*(model.state_dict().values() for model in models)):
+        for a, b in zip(models[0].state_dict().values(), models[-1].state_dict().values()):
             b.copy_(a.copy_((a + b) / 2))
     rounds, results = zip(*run(node, exact_swarm(part=64)))
     assert rounds == (STEPS, STEPS) and np.array_equal(*results)
@@ -49,28 +59,29 @@ def lightning_precision(plugin, precision):
     return {"precision": "bf16-mixed" if precision == "bf16" else precision}
 
 
-@precisions
-def test_the_trainer_of_lightning_clips_and_resumes(precision, tmp_path):
+@cases
+def test_the_trainer_of_lightning_clips_and_resumes(kind, precision, tmp_path):
     pl = pytest.importorskip("pytorch_lightning")
 
     class Module(pl.LightningModule):
         def __init__(self, swarm):
             super().__init__()
-            self.model, self.swarm = network(swarm.rank), swarm
+            self.swarm = swarm
+            self.model, *self.parts = wrap(kind, network(swarm.rank), swarm)
 
         def configure_optimizers(self):
-            optimizer = Optimizer(momentum(self), self, self.swarm)
+            optimizer = self.parts[0]
             return [optimizer], [{"scheduler": schedule(optimizer), "interval": "step"}]
 
         def training_step(self, _batch):
-            return loss_at(self.model, self.swarm.rank, self.optimizers().round, precision)
+            return loss_at(self.model, self.swarm.rank, self.parts[1].round, precision)
 
         def validation_step(self, _batch):
             loss_of(self.model, 0, 0)
 
         def on_train_end(self):
             self.trainer.save_checkpoint(tmp_path / str(self.swarm.rank))
-            self.optimizers().leave()
+            self.parts[1].leave()
 
     def fit(swarm, epochs, checkpoint):
         module, batches = Module(swarm), torch.utils.data.DataLoader(range(STEPS // 2))
@@ -78,20 +89,19 @@ def test_the_trainer_of_lightning_clips_and_resumes(precision, tmp_path):
         settings = lightning_precision(pl.plugins.MixedPrecision, precision)
         trainer = pl.Trainer(max_epochs=epochs, gradient_clip_val=LIMIT, **quiet, **settings)
         trainer.fit(module, batches, batches, ckpt_path=checkpoint)
-        return module.optimizers().round, flat(module)
+        return module.parts[1].round, flat(module)
 
     run(lambda swarm: fit(swarm, 1, None), exact_swarm(part=64))
-    check(lambda swarm: fit(swarm, 2, tmp_path / str(swarm.rank)), precision)
+    check(lambda swarm: fit(swarm, 2, tmp_path / str(swarm.rank)), kind, precision)
 
 
-@precisions
-def test_the_fabric_of_lightning(precision):
+@cases
+def test_the_fabric_of_lightning(kind, precision):
     lf = pytest.importorskip("lightning_fabric")
 
     def node(swarm):
         fabric = lf.Fabric(accelerator="cpu", **lightning_precision(lf.plugins.MixedPrecision, precision))
-        model = network(swarm.rank)
-        optimizer = Optimizer(momentum(model), model, swarm)
+        model, optimizer, owner = wrap(kind, network(swarm.rank), swarm)
         scheduler = schedule(optimizer)
         model, optimizer = fabric.setup(model, optimizer)
         for step in range(STEPS):
@@ -100,14 +110,14 @@ def test_the_fabric_of_lightning(precision):
             fabric.clip_gradients(model, optimizer, max_norm=LIMIT, error_if_nonfinite=False)
             optimizer.step()
             scheduler.step()
-        optimizer.leave()
-        return optimizer.round, flat(model)
+        owner.leave()
+        return owner.round, flat(model)
 
-    check(node, precision)
+    check(node, kind, precision)
 
 
-@precisions
-def test_accelerate_clips_and_resumes(precision, tmp_path):
+@cases
+def test_accelerate_clips_and_resumes(kind, precision, tmp_path):
     accelerate = pytest.importorskip("accelerate")
 
     def fit(swarm, steps):
@@ -115,8 +125,7 @@ def test_accelerate_clips_and_resumes(precision, tmp_path):
         if precision == "16":  # Accelerate makes a scaler only for a GPU
             accelerator.scaler = torch.amp.GradScaler("cpu", 256)
             accelerator.unscale_gradients = lambda: accelerator.scaler.unscale_(own)
-        model = network(swarm.rank)
-        own = Optimizer(momentum(model), model, swarm)
+        model, own, owner = wrap(kind, network(swarm.rank), swarm)
         model, optimizer, scheduler = accelerator.prepare(model, own, schedule(own))
         if steps.start:
             accelerator.load_state(tmp_path / str(swarm.rank))
@@ -125,10 +134,10 @@ def test_accelerate_clips_and_resumes(precision, tmp_path):
             accelerator.backward(loss_at(model, swarm.rank, step, precision))
             accelerator.clip_grad_norm_(model.parameters(), LIMIT)
             optimizer.step()
-            scheduler.step()
+            scheduler.scheduler.step()  # Accelerate would skip it after an overflow.
         accelerator.save_state(tmp_path / str(swarm.rank))
-        own.leave()
-        return own.round, flat(model)
+        owner.leave()
+        return owner.round, flat(model)
 
     run(lambda swarm: fit(swarm, range(2)), exact_swarm(part=64))
-    check(lambda swarm: fit(swarm, range(2, STEPS)), precision)
+    check(lambda swarm: fit(swarm, range(2, STEPS)), kind, precision)

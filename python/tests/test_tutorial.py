@@ -36,7 +36,7 @@ def test_two_computers_train_with_the_installed_package(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", f"{os.environ['BUILDDIR']}:{os.path.dirname(sys.executable)}", prepend=":")
     init = tutorial("init.sh").replace("alice.example,bob.example", "127.0.0.2,127.0.0.3")
     subprocess.run(init.replace("5600", str(free_ports(1)[0])), shell=True, check=True)
-    Path("train.py").write_text("import torch; torch.manual_seed(1)\n" + tutorial("train.py"))
+    Path("train.py").write_text(tutorial("train.py"))
     with contextlib.ExitStack() as stack:
         nodes = []
         for line in tutorial("run.sh").splitlines():

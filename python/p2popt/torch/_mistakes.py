@@ -61,4 +61,6 @@ def check_no_outer_ddp(model: torch.nn.Module) -> None:
     parameters = set(model.parameters())
     for ddp in gc.get_objects():
         if issubclass(type(ddp), DistributedDataParallel) and ddp is not model and parameters & set(ddp.parameters()):
-            raise NotSupported(f"a DistributedDataParallel has the model, and its replicas would drift apart: {_SITE}")
+            raise NotSupported(
+                f"a DistributedDataParallel has the model, and its replicas would drift apart: {_SITE}"
+            )
