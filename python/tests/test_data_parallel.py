@@ -5,13 +5,15 @@ import copy
 import dataclasses
 import gc
 import io
+import os
+import subprocess
 
 import numpy as np
 import pytest
 
 torch = pytest.importorskip("torch")
 
-from processes import local_swarm, run, wait_until
+from processes import free_ports, local_swarm, run, wait_until
 from torch import nn
 from torch.utils.checkpoint import checkpoint
 from training import digits, flat, loss_of, momentum, network, samples, train
@@ -457,7 +459,8 @@ def test_a_model_that_is_dropped_frees_its_port():
     "settings, words",
     [
         ({"method": "diloco"}, "method diloco"),
-        ({"topology": "star"}, "topology star"),
+        ({"topology": "ring"}, "topology ring"),
+        ({"every": "30s"}, "local steps"),
         ({"aggregator": "median"}, "trusts all nodes"),
         ({"compressor": "powersgd"}, "has a memory"),
     ],
@@ -465,6 +468,20 @@ def test_a_model_that_is_dropped_frees_its_port():
 def test_settings_without_a_common_mean_are_refused(settings, words):
     with pytest.raises(p2popt.NotSupported, match=words):
         simulated(lambda swarm, _: DataParallel(network(), swarm).connect(), **settings)
+
+
+def test_the_description_of_init_compresses(tmp_path):
+    def node(swarm):
+        model = DataParallel(network(), swarm.replace(rank=None, key=tmp_path / f"node-{swarm.rank}.cert_secret"))
+        train(model, momentum(model), swarm.rank, range(4))
+        model.leave()
+        return tuple(flat(model)), model.report.bits_sent / (4 * 450)
+
+    command = [f"{os.environ['BUILDDIR']}/p2popt", "init", "-n", "4", "-o", tmp_path]
+    hosts = ",".join(f"127.0.0.{2 + rank}" for rank in range(4))
+    subprocess.run([*command, "--host", hosts, "--port-base", str(free_ports(1)[0])], check=True)
+    models, bits = zip(*run(node, p2popt.Swarm.read(tmp_path / "swarm.yaml")))
+    assert len(set(models)) == 1 and max(bits) < 6
 
 
 def test_misuse():

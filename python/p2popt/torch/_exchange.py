@@ -26,13 +26,15 @@ from ._handover import Handover
 from ._mistakes import OTHER_FILE, OTHER_WEIGHTS, logger
 from ._note import Note, leader_of
 from ._references import References
-from ._replica import adapt
+from ._replica import ENDLESS, adapt
 from ._state import State
 from ._vector import Vector, real
 from ._watch import Watch
 
 _COMPRESSOR = "qinf:bits=3,round=near"
 _BUCKET = "256kB"
+_FOREIGN = OTHER_FILE + ": the compression errors of all nodes are lost. Save one file at each node to keep them"
+_ALONE = "node %d finds no node that has the state of the swarm, and keeps its own"
 
 
 @functools.cache
@@ -42,17 +44,17 @@ def _register_method() -> None:
 
 def describe(swarm: Swarm) -> Swarm:
     """Return the description of the node. The defaults of the library are for gossip, so they do not apply."""
-    plain = Swarm()
     if lib.p2p_swarm_tolerated(swarm.handle) > 0:
         raise NotSupported(f"aggregator {swarm['aggregator']}: DataParallel trusts all nodes: use Optimizer")
+    if swarm["method"] == Swarm()["method"]:
+        swarm = swarm.with_defaults(compressor=_COMPRESSOR)
+    chosen = swarm.with_defaults(method="sgd", topology="complete")
     for key, allowed in ("method", "sgd"), ("topology", "complete"):
-        if swarm[key] not in (plain[key], allowed):
+        if chosen[key] != allowed:
             raise NotSupported(
                 f"{key} {swarm[key]}: DataParallel averages the gradients of all nodes: leave out this key, "
                 "or use p2popt.torch.Optimizer for local steps and gossip"
             )
-    if swarm["method"] == plain["method"]:
-        swarm = swarm.with_defaults(compressor=_COMPRESSOR)
     if not swarm["layer"]:
         swarm = swarm.with_defaults(part=_BUCKET)
     _register_method()
@@ -86,7 +88,7 @@ class Exchange:
         self._notes: dict[int, Note] = {}  # of the last round
         swarm = adapt(swarm, self.result)
         self._limit = int(swarm["rounds"])  # of the steps, because idle rounds do not count
-        self.node = Node(swarm.replace(rounds=4_000_000_000), self.result.x, self._g.x, layers=self.result.shapes)
+        self.node = Node(swarm.replace(rounds=ENDLESS), self.result.x, self._g.x, layers=self.result.shapes)
         try:
             self.node.next()
         except BaseException:
@@ -96,12 +98,7 @@ class Exchange:
 
     def _resume(self, saved: dict[str, Any]) -> None:
         if saved.get("rank", self._rank) != self._rank:
-            logger.warning(
-                OTHER_FILE
-                + ": the compression errors of all nodes are lost. Save one file at each node to keep them",
-                self._rank,
-                saved["rank"],
-            )
+            logger.warning(_FOREIGN, self._rank, saved["rank"])
         elif self._references and saved.get("references"):
             self._references.load(saved["references"])
 
@@ -155,6 +152,8 @@ class Exchange:
             self._keep_references()
             leader = leader_of(self._notes)
             if self._notes[leader].history == self._history:
+                if self._joins and self._notes[leader].joins:
+                    logger.warning(_ALONE, self._rank)
                 self._joins = False
             elif data := handover.receive(self._notes[leader]):
                 self._take_state(leader, data)

@@ -18,7 +18,7 @@ from ._selection import Selection
 from ._untrained import Constants, Statistics, classify_buffers
 from ._vector import Vector, real
 
-_ENDLESS = 4_000_000_000  # the maximum of the swarm key `rounds`
+ENDLESS = 4_000_000_000  # the maximum of the swarm key `rounds`
 _SLOW_LINK = 1_250_000  # bytes a second
 _TIMEOUTS = ("round_timeout", "round_timeout_most", "connect_timeout")
 _HEAD = struct.Struct("<Q")  # begins the kept data: the rounds of earlier runs
@@ -42,7 +42,7 @@ def adapt(swarm: Swarm, vector: Vector) -> Swarm:
     # A node that joins gets the whole model from each neighbour. No sign of life arrives during this transfer.
     transfer = min(len(swarm), 8) * vector.x.nbytes // _SLOW_LINK
     timeouts = {name: min(float(swarm[name]) + transfer, 86400) for name in _TIMEOUTS}
-    return swarm.with_defaults(rounds=_ENDLESS, search=False, **timeouts)
+    return swarm.with_defaults(rounds=ENDLESS, search=False, **timeouts)
 
 
 class Replica:
