@@ -171,7 +171,7 @@ static digest
 close_king(p2pi_common_inputs *self, size_t s, size_t phase)
 {
     site *it = &self->sites[s];
-    const digest *of_king = phase <= self->nodes ? named_by(self, phase - 1, s) : NULL;
+    const digest *of_king = phase > 0 && phase <= self->nodes ? named_by(self, phase - 1, s) : NULL;
 
     if (!it->is_sure)
         it->value = of_king != NULL && same(of_king, &it->candidate) ? it->candidate : none;
