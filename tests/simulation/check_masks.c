@@ -1,6 +1,7 @@
 /* What the members of a masked run receive. The tests record all frames, and all masks that libsodium generates. */
 #include "cluster.h"
 #include "collective/fixed_point.h"
+#include "data/dataset.h"
 #include "node/protocol/components.h"
 #include "node/stepping.h"
 #include "random_choice.h"
@@ -73,6 +74,7 @@ typedef struct {
     frame frames[FRAMES_MAX];
     size_t frame_count;
     p2p_event end[SITES];
+    p2pi_differences warnings; /* of the site that has ended last */
     double x[SITES][DIM_MAX], value[SITES];
 } run;
 
@@ -169,6 +171,8 @@ finish(run *r, size_t rank, const p2p_event *event)
     const p2p_view x = p2p_node_solution(r->cluster.node[rank]);
 
     r->end[rank] = *event;
+    if (event->end == P2P_END_TOLERANCE)
+        r->warnings = *p2p_node_data(r->cluster.node[rank])->differences;
     if (x.data != NULL)
         memcpy(r->x[rank], x.data, x.dim * sizeof(double));
     r->value[rank] = public_value(r->cluster.node[rank]);
@@ -521,6 +525,27 @@ START_TEST(a_constant_column_has_no_variance)
 }
 END_TEST
 
+/* The column `fixed` is 0.1, 0.2 and 0.3 at the three sites. The ages of site 1 get two more digits. */
+START_TEST(other_units_cause_a_warning_and_a_name_of_the_site_does_not)
+{
+    run *r = new_run();
+
+    for (size_t i = 0; i < SITES; i++)
+        for (size_t k = 0; k < ROWS; k++) {
+            rows[i][k][strlen(rows[i][k]) - 4] += (char)i;
+            if (i == 1)
+                memcpy(strchr(rows[i][k], ',') - 2, "e2", 2);
+        }
+    write_tables();
+    r->options = "scale=standard";
+    check_reached(do_run(r));
+    ck_assert(r->warnings.count > 0 && r->warnings.of[r->warnings.count - 1].column == 1);
+    ck_assert(r->warnings.of[0].kind == P2PI_DIFFERS_UNITS && r->warnings.of[0].rank == 1);
+    ck_assert(r->warnings.count == 1 || r->warnings.of[1].kind == P2PI_DIFFERS_GROUPS);
+    free_run(r);
+}
+END_TEST
+
 START_TEST(an_overflow_ends_all_sites)
 {
     run *r = new_run();
@@ -619,6 +644,7 @@ main(void)
     tcase_add_test(tc, a_masked_node_sends_no_other_kind);
     tcase_add_loop_test(tc, a_column_may_have_any_scale, 0, 4);
     tcase_add_test(tc, a_constant_column_has_no_variance);
+    tcase_add_test(tc, other_units_cause_a_warning_and_a_name_of_the_site_does_not);
     tcase_add_test(tc, an_overflow_ends_all_sites);
     tcase_add_test(tc, fixed_point_sums_are_exact);
     tcase_add_test(tc, each_obstacle_to_masks_is_named);
