@@ -32,8 +32,7 @@ class Remote(torch.Tensor):
             result = function(*arguments, **keywords)
             if name == "cpu" or (name == "as_tensor" and keywords["device"] == "cpu"):
                 return result.as_subclass(torch.Tensor).clone()
-            # `as_subclass` would add a node to the graph in which DataParallel looks for the accumulator.
-            keeps_type = type(result) is not torch.Tensor or name in ("copy_", "expand_as")
+            keeps_type = type(result) is not torch.Tensor or name == "copy_"
             return result if keeps_type else result.as_subclass(cls)
 
 
@@ -58,7 +57,7 @@ def pinned(monkeypatch):
 
 @pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
 @pytest.mark.parametrize("method", ["sgd", "dgd:order=atc"])
-def test_a_device_changes_no_result(method, dtype, pinned, monkeypatch):
+def test_a_device_changes_no_result(method, dtype, pinned):
     """The run has frozen parameters, statistics, a checkpoint and unfreezing."""
 
     def part(swarm, device, steps, saved):
