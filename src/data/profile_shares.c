@@ -163,7 +163,7 @@ p2pi_profile_deviations_use(p2pi_profile *pool, const double *sums)
 /* ---- uses of the pool */
 
 /*
- * The other sites count as one. If they were alike, their spread would be near that of this site, or have the ratio of
+ * The other sites count as one. If they were similar, their spread would be near that of this site, or have the ratio of
  * the means to it. A larger spread suggests that they differ among themselves.
  */
 static void
