@@ -125,14 +125,23 @@ p2pi_guest_list_review(p2pi_guest_list *self, double now)
 }
 
 static int
-is_duplicate(const p2pi_guest_list *self, size_t rank, const p2p_card *card)
+conflict(const p2p_card *a, const p2p_card *b)
+{
+    return strcmp(a->public_key, b->public_key) == 0 ||
+           (strcmp(a->endpoint, b->endpoint) == 0 && !p2pi_endpoint_is_outbound(a->endpoint));
+}
+
+/* Returns 0 if another site has the key or the endpoint. A silent guest loses them: its process has freed the port. */
+static int
+claim(p2pi_guest_list *self, size_t rank, const p2p_card *card)
 {
     for (size_t i = 0; i < self->nodes; i++)
-        if (i != rank &&
-            (strcmp(self->cards[i].public_key, card->public_key) == 0 ||
-             (strcmp(self->cards[i].endpoint, card->endpoint) == 0 && !p2pi_endpoint_is_outbound(card->endpoint))))
-            return 1;
-    return 0;
+        if (i != rank && conflict(&self->cards[i], card)) {
+            if (!self->places[i].is_absent)
+                return 0;
+            p2pi_guest_list_remove(self, i, P2PI_REFUSED_WITHDRAWN);
+        }
+    return 1;
 }
 
 static int
@@ -164,7 +173,7 @@ arrive(p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
 
     if (!is_available(place))
         return P2PI_REFUSED_RANK;
-    if (is_duplicate(self, rank, &knock->card))
+    if (!claim(self, rank, &knock->card))
         return P2PI_REFUSED_DUPLICATE;
     p2pi_guest_list_remove(self, rank, P2PI_REFUSED_WITHDRAWN);
     place->serial = ++self->arrivals;

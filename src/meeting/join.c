@@ -56,7 +56,7 @@ check_ticket(const guest *self)
     if (!self->ticket.needs_table && self->meeting.data != NULL)
         return p2p_fail(P2P_EINVAL, "%s: the ticket is for a swarm without tables: expected no file",
                         self->meeting.data);
-    return P2P_OK;
+    return self->meeting.data != NULL ? p2pi_offer_check_table(self->meeting.data) : P2P_OK;
 }
 
 static p2p_status

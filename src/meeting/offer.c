@@ -3,11 +3,14 @@
 #include "base/fail.h"
 #include "base/spec.h"
 #include "base/text.h"
+#include "data/formats/lines.h"
 #include "data/origin.h"
 #include "swarm/card_text.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { SPEC_SIZE = 2 * P2P_TEXT_MAX };
 
@@ -56,32 +59,32 @@ remove_path(p2p_swarm *offer)
     return p2p_swarm_set(offer, "data", spec);
 }
 
-/* A file whose name does not show its format has that of the inviter. */
-static p2p_status
-find_own_file(p2pi_origin *own, const char *data, p2pi_span format, char text[SPEC_SIZE])
+p2p_status
+p2pi_offer_check_table(const char *data)
 {
-    const p2p_status st = p2pi_origin_find(own, data);
+    p2pi_origin origin;
+    const p2p_status st = p2pi_origin_find(&origin, data);
 
-    if (st != P2P_EINVAL || strchr(data, ':') != NULL)
+    if (st != P2P_OK || access(origin.input.path, R_OK) == 0)
         return st;
-    p2pi_text_append(text, SPEC_SIZE, "%.*s:%s", (int)format.len, format.at, data);
-    return p2pi_span_is(format, "csv") || p2pi_span_is(format, "libsvm") ? p2pi_origin_find(own, text) : st;
+    p2p_fail(P2P_EIO, "%s: cannot be read: %s", origin.input.path, strerror(errno));
+    return p2pi_lines_has_parts(origin.input.path, origin.format->suffixes) ? P2P_OK : P2P_EIO;
 }
 
 /* The options of the site take precedence. Crafted options could become a path, so the result is parsed again. */
 static p2p_status
 insert_path(p2p_swarm *swarm, const char *data)
 {
-    char spec[SPEC_SIZE] = "", forced[SPEC_SIZE] = "";
+    char spec[SPEC_SIZE] = "";
     p2pi_span format, options;
     p2pi_origin own, result;
     p2p_status st;
 
     p2pi_spec_split(p2pi_span_of(p2p_swarm_get(swarm, "data")), &format, &options);
-    if ((st = find_own_file(&own, data, format, forced)) != P2P_OK)
+    if ((st = p2pi_origin_find(&own, data)) != P2P_OK)
         return st;
     if (options.len == 0)
-        return p2p_swarm_set(swarm, "data", forced[0] != '\0' ? forced : data);
+        return p2p_swarm_set(swarm, "data", data);
     p2pi_text_append(spec, sizeof spec, "%s:%.*s", own.format->entry.name, (int)own.options.len, own.options.at);
     append_options(spec, options, own.options);
     p2pi_text_append(spec, sizeof spec, ":%s", own.input.path);

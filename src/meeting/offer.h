@@ -9,6 +9,9 @@
 
 enum { P2PI_OFFER_NODES_MAX = 1000 };
 
+/** Check that the table of a site exists, without reading it. P2P_EIO, P2P_EINVAL, P2P_EPARSE. */
+p2p_status p2pi_offer_check_table(const char *data);
+
 /** *text is from malloc. P2P_ENOTSUP: a file cannot travel; errors of the data and the topology. */
 p2p_status p2pi_offer_make(char **text, const p2p_swarm *swarm);
 

@@ -110,6 +110,17 @@ START_TEST(a_silent_guest_keeps_its_place_until_the_new_ticket_is_used)
 }
 END_TEST
 
+START_TEST(a_silent_guest_does_not_block_its_endpoint)
+{
+    const uint8_t *first = issue(0), *second = issue(0);
+
+    ck_assert_int_eq(knock("a", first, 1), P2PI_ADMITTED);
+    ck_assert_ptr_nonnull(issue(20));
+    ck_assert_int_eq(knock("a", second, 21), P2PI_ADMITTED);
+    ck_assert_str_eq(cards[1].endpoint, "");
+}
+END_TEST
+
 START_TEST(the_number_of_tickets_is_limited)
 {
     const p2pi_issued_ticket *ticket;
@@ -148,6 +159,7 @@ guest_list_suite(void)
     tcase_add_test(tc, the_inviter_enforces_the_expiry);
     tcase_add_test(tc, a_refused_guest_cannot_try_again);
     tcase_add_test(tc, a_silent_guest_keeps_its_place_until_the_new_ticket_is_used);
+    tcase_add_test(tc, a_silent_guest_does_not_block_its_endpoint);
     tcase_add_test(tc, the_number_of_tickets_is_limited);
     tcase_add_test(tc, ranks_that_share_a_secret_state_their_places);
     suite_add_tcase(s, tc);

@@ -23,7 +23,6 @@ static const struct {
 } tables[] = {
     { "shard: own\ndata: csv:label=y,delimiter=tab:/secret/a.csv", "b.csv", "csv:label=y:b.csv" },
     { "shard: own\ndata: csv:label=y,scale=range:/secret/a", "csv:label=z:b", "csv:label=z,scale=range:b" },
-    { "shard: own\ndata: csv:label=y:/secret/a.csv", "export", "csv:label=y:export" },
     { "shard: own\ndata: /secret/a.svm", "sample:heart", "sample:heart" },
 };
 
@@ -32,7 +31,6 @@ START_TEST(the_guest_has_its_own_path_and_the_options_of_the_inviter)
     p2p_swarm *swarm;
     char *text;
 
-    write_text("export", "y,x\n");
     ck_ok(make(&text, tables[_i].inviter));
     ck_assert_ptr_null(strstr(text, "secret"));
     ck_ok(p2pi_offer_open(&swarm, text, tables[_i].guest, NULL, 3));
