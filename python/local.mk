@@ -4,6 +4,7 @@ python_modules = \
 	%D%/p2popt/_data.py \
 	%D%/p2popt/_launch.py \
 	%D%/p2popt/_library.py \
+	%D%/p2popt/_meeting.py \
 	%D%/p2popt/_swarm_run.py \
 	%D%/p2popt/_units.py \
 	%D%/p2popt/aggregator.py \

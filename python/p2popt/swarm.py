@@ -2,9 +2,9 @@
 
 import contextlib
 import os
-from typing import Any, ContextManager, Iterator, Sequence
+from typing import Any, Callable, ContextManager, Iterator, Sequence
 
-from . import _launch
+from . import _launch, _meeting, _units
 from ._library import ffi, lib, text
 from .errors import InvalidArgument, Refused, check, new
 from .topology import Topology
@@ -46,7 +46,7 @@ class Swarm:
         listen: the endpoint to bind, if it is not the endpoint in the description.
         file: a description that is read first.
         host: set by `simulate`.
-        seat: set by `Swarm.launched`.
+        seat: set by `Swarm.launched`, `invite` and `join`.
         settings: keys of the description, with "_" for "-", such as `method="sgd", round_timeout="30s"`.
 
     Raises:
@@ -72,7 +72,9 @@ class Swarm:
         self._arguments.update(host=host, seat=seat)
         self.key = None if seat else key or os.environ.get("P2POPT_KEY")
         self.listen, self.host, self._seat = listen, host, seat
-        if file is None:
+        if file is None and seat:
+            self.handle = new("p2p_swarm", lib.p2p_swarm_copy_settings, seat.nodes)
+        elif file is None:
             self.handle = new("p2p_swarm", lib.p2p_swarm_new)
         else:
             self.handle = new("p2p_swarm", lib.p2p_swarm_read, os.fsencode(file))
@@ -126,6 +128,73 @@ class Swarm:
         empty = cls(file=file, **settings)
         rank, seat = _launch.gathered(empty.handle, gather, rank, nodes, interface=interface)
         return empty.replace(rank=rank, seat=seat)
+
+    @classmethod
+    def invite(
+        cls,
+        nodes: int,
+        *,
+        approve: _meeting.Approve | bool | None = None,
+        send: Callable[[str], None] = _meeting.print_ticket,
+        expires: float | str = "1d",
+        relay: str | None = None,
+        name: str | None = None,
+        host: str | None = None,
+        listen: str | None = None,
+        **settings: Setting,
+    ) -> "Swarm":
+        """Print a ticket for each other site, and wait until all have joined; see p2popt-invite(1).
+
+        The key stays in memory, so a process that restarts needs a new invitation. The codes go to standard error.
+
+        Args:
+            nodes: the number of sites, with this one.
+            approve: gets the name and the pair code of a guest. True approves each holder of a ticket, also a thief.
+                Default: a question on the terminal.
+            send: gets each ticket, which is a secret.
+            expires: the time after which an unused ticket is replaced.
+            relay: "HOST:PORT" of a transit relay, for sites that accept no connections.
+            name, host, listen: as for `join`.
+            settings: as for `Swarm`. All sites get them, and treat them as the keys of a file.
+
+        Raises:
+            InvalidArgument: an argument is invalid, or there is no terminal for the question.
+            OSError: the port or the relay fails.
+            Timeout: the swarm is not complete after connect_timeout, by default 14 days.
+        """
+        if nodes < 2:
+            raise InvalidArgument(f"nodes={nodes}: expected at least 2")
+        offer, lifetime = cls(**settings), _units.parse(_units.TIME, "expires", expires)
+        meeting = _meeting.Meeting(name=name, host=host, listen=listen, relay=relay)
+        rank, seat = meeting.invite(offer.handle, nodes - 1, lifetime, approve, send)
+        return cls(rank=rank, seat=seat, listen=listen)
+
+    @classmethod
+    def join(
+        cls,
+        ticket: str,
+        *,
+        agree: _meeting.Agree | bool | None = None,
+        name: str | None = None,
+        host: str | None = None,
+        listen: str | None = None,
+    ) -> "Swarm":
+        """Join with a ticket of `invite`, or of `p2popt invite` without a table. The key stays in memory.
+
+        Args:
+            agree: gets the number of nodes and the settings that differ from the defaults. True agrees to all.
+                Default: a question on the terminal.
+            name: of this site. Default: the name of the machine.
+            host: "HOST[:PORT]" at which the others reach this site, or "nat". Default: the relay, or a guess.
+            listen: the endpoint to bind, if a router forwards the port of `host`.
+
+        Raises:
+            InvalidArgument: the ticket is altered, or there is no terminal for the question.
+            Refused: the ticket is used or has expired, or a side has declined.
+            Timeout, OSError: the inviter or the relay does not answer.
+        """
+        rank, seat = _meeting.Meeting(name=name, host=host, listen=listen).join(ticket, agree)
+        return cls(rank=rank, seat=seat, listen=listen)
 
     def replace(self, **arguments: Any) -> "Swarm":
         """Return a copy in which some arguments of `Swarm` have other values."""

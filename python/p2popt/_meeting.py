@@ -1,0 +1,136 @@
+"""Tickets. The meeting runs on its own thread, so that it goes on while the calling thread waits for a person."""
+
+import concurrent.futures
+import queue
+import socket
+import sys
+from typing import Any, Callable
+
+from ._launch import Seat
+from ._library import ffi, lib, sized, text
+from .errors import InvalidArgument, check, new
+
+Approve = Callable[[str, str], bool]
+Agree = Callable[[dict[str, str]], bool]
+
+
+def _say(line: str) -> None:
+    print(f"p2popt: {line}", file=sys.stderr, flush=True)
+
+
+def print_ticket(ticket: str) -> None:
+    print(ticket, flush=True)
+
+
+def _confirm(question: str) -> bool:
+    while (answer := input(f"{question} [y/n] ").strip().lower()) not in ("y", "yes", "n", "no"):
+        pass
+    return answer.startswith("y")
+
+
+def _ask_to_approve(name: str, code: str) -> bool:
+    return _confirm(f"Approve {name}? Its operator must see the pair code {code}.")
+
+
+def _ask_to_agree(settings: dict[str, str]) -> bool:
+    _say("the settings, without the defaults: " + ", ".join(f"{key}={value}" for key, value in settings.items()))
+    _say("other sites receive the models or updates of your program, which can reveal its training data")
+    return _confirm("Take part?")
+
+
+def _decider(name: str, given: Any, ask: Callable[..., bool]) -> Callable[..., bool]:
+    if given is None and not (sys.stdin and sys.stdin.isatty()) and "ipykernel" not in sys.modules:
+        raise InvalidArgument(f"there is no terminal for the question: expected {name}=True, or a function")
+    if given is not None and given is not True and not callable(given):
+        raise InvalidArgument(f"{name}={given!r}: expected True, None or a function")
+    return ask if given is None else (lambda *_: True) if given is True else given
+
+
+def _settings(offer: Any) -> dict[str, str]:
+    defaults = new("p2p_swarm", lib.p2p_swarm_new)
+    settings = {"nodes": str(lib.p2p_swarm_size(offer))}
+    option = lib.p2p_swarm_options()
+    while option.key:
+        value = text(lib.p2p_swarm_get(offer, option.key))
+        if value != text(lib.p2p_swarm_get(defaults, option.key)):
+            settings[text(option.key)] = value
+        option += 1
+    return settings
+
+
+class Meeting:
+    """A p2p_meeting with a new key pair. Functions of the program run on the thread that calls `invite` or `join`."""
+
+    def __init__(self, **names: str | None) -> None:
+        self._identity = ffi.new("p2p_identity *")
+        check(lib.p2p_identity_new(self._identity))
+        self._config = sized("p2p_meeting", identity=self._identity)
+        self._kept: list[Any] = []
+        self._calls: queue.SimpleQueue[Callable[[], Any] | None] = queue.SimpleQueue()
+        self._answers: list[bool] = []
+        self._is_over = False
+        for member, name in names.items():
+            if name is not None:
+                self._kept.append(ffi.new("char[]", name.encode()))
+                setattr(self._config, member, self._kept[-1])
+        self._set("on_log", lambda _user, level, _rank, line: _say("warning: " * (level <= 1) + text(line)))
+        self._set("on_wait", lambda _user: lib.P2P_EUSER if self._is_over else lib.P2P_OK)
+
+    def invite(
+        self, settings: Any, guests: int, seconds: float, approve: Approve | bool | None, send: Callable[[str], None]
+    ) -> tuple[int, Seat]:
+        decide = _decider("approve", approve, _ask_to_approve)
+
+        def on_ticket(_user: Any, rank: int, ticket: Any) -> None:
+            _say(f"ticket for node {rank}, for Swarm.join:")
+            self._calls.put(lambda line=text(ticket): send(line))
+
+        def on_guest(_user: Any, card: Any, code: Any, again: int) -> int:
+            return self._ask(again, decide, text(card.name) or text(card.endpoint), text(code))
+
+        self._config.lifetime = seconds
+        self._set("on_ticket", on_ticket)
+        self._set("approve", on_guest)
+        return self._run(lib.p2p_swarm_invite, settings, guests)
+
+    def join(self, ticket: str, agree: Agree | bool | None) -> tuple[int, Seat]:
+        decide = _decider("agree", agree, _ask_to_agree)
+        self._set("agree", lambda _user, offer, _rank, again: self._ask(again, decide, _settings(offer)))
+        return self._run(lib.p2p_swarm_join, ticket.encode())
+
+    def _set(self, member: str, function: Callable[..., Any]) -> None:
+        """An exception in a callback must not count as a yes."""
+        kind = ffi.typeof(getattr(self._config, member))
+        failure = None if kind.result.cname == "void" else lib.P2P_EUSER
+        self._kept.append(ffi.callback(kind, function, error=failure))
+        setattr(self._config, member, self._kept[-1])
+
+    def _ask(self, again: int, decide: Callable[..., bool], *arguments: Any) -> int:
+        if not again:
+            answers = self._answers = []
+            self._calls.put(lambda: answers.append(bool(decide(*arguments))))
+        if not self._answers:
+            return lib.P2P_ETIMEDOUT
+        return lib.P2P_OK if self._answers[0] else lib.p2p_fail(lib.P2P_EREFUSED, b"this site has declined")
+
+    def _run(self, function: Any, *arguments: Any) -> tuple[int, Seat]:
+        with concurrent.futures.ThreadPoolExecutor(1) as thread:
+            try:
+                result = thread.submit(self._meet, function, *arguments)
+                result.add_done_callback(lambda _: self._calls.put(None))
+                while (call := self._calls.get()) is not None:
+                    call()
+            finally:
+                self._is_over = True
+        return result.result()
+
+    def _meet(self, function: Any, *arguments: Any) -> tuple[int, Seat]:
+        try:
+            nodes = new("p2p_swarm", function, *arguments, self._config)
+        except Exception:
+            lib.p2p_identity_clear(self._identity)
+            raise
+        rank = ffi.new("size_t *")
+        check(lib.p2p_swarm_rank_of(nodes, self._identity.public_key, rank))
+        descriptor = self._config.listen_fd
+        return rank[0], Seat(nodes, self._identity, socket.socket(fileno=descriptor) if descriptor else None)
