@@ -13,6 +13,8 @@ dist_man_MANS += \
 	%D%/p2popt-gossip.7 \
 	%D%/p2popt-hub.7 \
 	%D%/p2popt-init.1 \
+	%D%/p2popt-invite.1 \
+	%D%/p2popt-join.1 \
 	%D%/p2popt-keygen.1 \
 	%D%/p2popt-lab-claim.1 \
 	%D%/p2popt-lab-gof.1 \

@@ -72,8 +72,10 @@ run_examples() { # PROGRAM [COMMAND]
 for program in p2popt p2popt-lab; do
     for command in '' $($program --help | sed -n 's/^  \([a-z][a-z]*\)  .*/\1/p'); do
         check "$program $command: the help has its form" has_form $program $command
-        # The demo has its own suite.
-        [ "$command" = demo ] || check "$program $command: the examples run" run_examples $program $command
+        case $command in
+        demo | invite | join) ;; # demo.sh and swarm/tickets.sh run these examples
+        *) check "$program $command: the examples run" run_examples $program $command ;;
+        esac
     done
 done
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Run a command in a terminal, and print what it writes there. Usage: in_terminal.py COLUMNS COMMAND...
 
-Each line of the standard input is typed when the command has printed the prompt "ready>" once more.
+Each line of the standard input is typed when the command has printed the prompt once more.
+The prompt is the variable PROMPT, or "ready>".
 """
 import fcntl
 import os
@@ -27,7 +28,7 @@ while True:
         break
     output += piece
     since_typing += piece
-    if lines and b"ready>" in since_typing:
+    if lines and os.environb.get(b"PROMPT", b"ready>") in since_typing:
         os.write(terminal, lines.pop(0))
         since_typing = b""
 sys.stdout.buffer.write(output.replace(b"\r\n", b"\n"))

@@ -72,6 +72,7 @@ once = \
 	%D%/swarm/site_faults.sh \
 	%D%/swarm/addresses.sh \
 	%D%/swarm/outbound.sh \
+	%D%/swarm/tickets.sh \
 	%D%/swarm/root.sh \
 	%D%/swarm/families.sh \
 	%D%/swarm/status.sh \

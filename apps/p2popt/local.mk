@@ -15,6 +15,12 @@ p2popt_SOURCES = \
 	%D%/graph/topology_attackers.c %D%/graph/topology_attackers.h \
 	%D%/graph/topology_command.c \
 	%D%/graph/topology_draw.c %D%/graph/topology_draw.h \
+	%D%/meet/dialogue.c %D%/meet/dialogue.h \
+	%D%/meet/invite_command.c \
+	%D%/meet/join_command.c \
+	%D%/meet/offer_review.c %D%/meet/offer_review.h \
+	%D%/meet/site_folder.c %D%/meet/site_folder.h \
+	%D%/meet/site_meeting.c %D%/meet/site_meeting.h \
 	%D%/operate/admit_command.c \
 	%D%/operate/control_socket.c %D%/operate/control_socket.h \
 	%D%/operate/doctor_command.c \

@@ -26,6 +26,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/program.c %D%/program.h \
 	%D%/progress.c %D%/progress.h \
 	%D%/saving_arguments.c %D%/saving_arguments.h \
+	%D%/shell_word.c %D%/shell_word.h \
 	%D%/short_form.c %D%/short_form.h \
 	%D%/side_thread.c %D%/side_thread.h \
 	%D%/site_weights.c %D%/site_weights.h \

@@ -60,7 +60,7 @@ method_choice_apply(method_choice *self, p2p_swarm *swarm, size_t nodes, p2p_pro
     self->rules.size = sizeof self->rules;
     self->rules.nodes = nodes;
     self->rules.problem = problem;
-    self->rules.given = swarm_arguments_all_given(self->keeps_rounds ? "rounds" : NULL);
+    self->rules.given = swarm_arguments_all_given(self->keeps);
     st = self->method == NULL ? p2p_swarm_choose(swarm, &self->rules) : P2P_OK;
     return st == P2P_OK && self->step != NULL ? set_step(swarm, self->step) : st;
 }

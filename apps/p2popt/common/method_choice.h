@@ -34,7 +34,7 @@ typedef struct {
     const char *method; /* of the user, or "tuned"; NULL: auto */
     const char *step;   /* the argument of --lr, or NULL */
     int links_given;
-    int keeps_rounds; /* the choice must not change the limit of rounds, even if that is a default */
+    const char *keeps; /* a key that the choice must not change, although the user has not given it; or NULL */
     p2p_choice rules;
 } method_choice;
 

@@ -199,6 +199,17 @@ progress_clear(void)
 }
 
 void
+progress_postpone(void)
+{
+    double seconds;
+
+    read_delay(&seconds);
+    pthread_mutex_lock(&lock);
+    display.due = command_clock() + seconds;
+    pthread_mutex_unlock(&lock);
+}
+
+void
 progress_quiet(void)
 {
     pthread_mutex_lock(&lock);

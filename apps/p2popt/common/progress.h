@@ -18,6 +18,8 @@ void progress_end(void);
 
 /** Remove the line from a terminal. Call this before printing anything else during an operation. */
 void progress_clear(void);
+/** Begin the delay before the first line again. Call this while the process waits for people. */
+void progress_postpone(void);
 /** Show nothing from now on, for --quiet. */
 void progress_quiet(void);
 

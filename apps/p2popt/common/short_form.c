@@ -1,5 +1,6 @@
 #include "common/short_form.h"
 
+#include "common/shell_word.h"
 #include "common/swarm_arguments.h"
 #include "common/swarm_part.h"
 #include "common/terminal.h"
@@ -9,26 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { NODES = 4, WORD_SIZE = 4 * P2P_TEXT_MAX + 64 };
-
-/* A text as one word of the shell. */
-typedef struct {
-    char s[WORD_SIZE];
-} shell_word;
-
-static shell_word
-quoted(const char *text)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=.,:/@%";
-    const char *quote = text[strspn(text, plain)] != '\0' ? "'" : "";
-    shell_word word = { "" };
-    char *end = stpcpy(word.s, quote);
-
-    for (; *text != '\0'; text++)
-        end = stpcpy(end, *text == '\'' ? "'\\''" : (char[]){ *text, '\0' });
-    strcpy(end, quote);
-    return word;
-}
+enum { NODES = 4 };
 
 /* A file with an unknown suffix is read as text. The copy of a pipe stays open until the command ends. */
 static p2p_status
@@ -60,6 +42,16 @@ name_output(short_form *self, const char *file)
         name--;
     length = name[0] == '-' ? 0 : strcspn(name, ".");
     snprintf(self->output, sizeof self->output, "%.*s%smodel", (int)length, name, length > 0 ? "-" : "");
+}
+
+void
+short_form_name_table(const command *cmd, short_form *self, const char *file)
+{
+    const p2p_status st = find_table(self, file);
+
+    if (st != P2P_OK)
+        exit(command_failure(cmd, st));
+    name_output(self, file);
 }
 
 /* Returns NULL if the command line is no short form. */
@@ -157,7 +149,7 @@ short_form_print(const command *cmd, const short_form *self)
         snprintf(sites, sizeof sites, " --nodes %zu", self->nodes);
     /* The line is not wrapped, so that it can be copied. */
     fprintf(stderr, "%s %s: as options: --data %s --problem %s%s\n", command_program, cmd->name,
-            quoted(choice->data_spec.s).s, quoted(choice->problem_spec.s).s, sites);
+            shell_quoted(choice->data_spec.s).s, shell_quoted(choice->problem_spec.s).s, sites);
 }
 
 const char *
@@ -173,5 +165,5 @@ short_form_print_next(const short_form *self)
 {
     if (self->output[0] != '\0')
         printf("to apply the model: %s predict --model %s/model.json FILE\n", command_program,
-               quoted(self->output).s);
+               shell_quoted(self->output).s);
 }

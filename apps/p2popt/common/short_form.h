@@ -35,6 +35,9 @@ void short_form_choose(const command *cmd, short_form *self, int argc, char **ar
  */
 int short_form_take(const command *cmd, short_form *self, int argc, char **argv, p2p_swarm *swarm, size_t *nodes);
 
+/** Set only `path` and `output`, for a table whose options are chosen elsewhere. An error ends the process. */
+void short_form_name_table(const command *cmd, short_form *self, const char *file);
+
 /** Print the choices, if it is the short form. Call this after the checks of the command line, whose errors stand alone. */
 void short_form_print(const command *cmd, const short_form *self);
 

@@ -251,7 +251,8 @@ choose_method(local_run *run)
 {
     p2p_status st;
 
-    run->request.choice.keeps_rounds = run->request.byzantine != NULL; /* an attack keeps any bound from falling */
+    /* An attack keeps any bound from falling. */
+    run->request.choice.keeps = run->request.byzantine != NULL ? "rounds" : NULL;
     run->request.choice.rules.one_vector = run->request.profile != NULL;
     run->request.choice.rules.transport = run->request.transport;
     st = method_choice_apply(&run->request.choice, run->swarm, run->nodes, local_objective_first(run->objective));

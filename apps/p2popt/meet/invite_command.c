@@ -1,0 +1,228 @@
+/* p2popt invite: print tickets, meet their holders, and run the node of this site. */
+#include "commands.h"
+#include "common/link_list.h"
+#include "common/method_choice.h"
+#include "common/short_form.h"
+#include "common/terminal.h"
+#include "meet/dialogue.h"
+#include "meet/site_meeting.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { OPTION_NODES = 256, OPTION_RELAY, OPTION_EXPIRES };
+enum { MAX_NODES = 1000, DAY = 86400 };
+
+typedef struct {
+    site_meeting site; /* first, because the callbacks get its address */
+    command cmd;
+    size_t nodes;
+    int has_table, json;
+    short_form table;
+    method_choice choice;
+    char announced[sizeof((p2p_choice *)0)->reason]; /* the last choice that was printed */
+} invite_request;
+
+static const command_option options[] = {
+    OPTION_GROUP(GROUP_COMMON),
+    { "nodes", OPTION_NODES, "N", "number of sites, with this one (required)" },
+    LABEL_OPTION,
+    PROBLEM_KEYS,
+    { "relay", OPTION_RELAY, "HOST:PORT", "transit relay, for sites that accept no connections" },
+    { "expires", OPTION_EXPIRES, "TIME", "time after which an unused ticket is replaced [1d]" },
+    MEETING_OPTIONS("approve each holder of a ticket without a question, also a thief",
+                    "print one JSON object at the end on standard output, and the tickets on standard error"),
+    OPTION_GROUP(GROUP_COMMON),
+    METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
+    OPTION_GROUP(GROUP_DATA),
+    SWARM_KEY("shard", "RULE", "own, or own with options: each site has its own table [own]"),
+    { NULL, 0, NULL, NULL },
+};
+
+/* ---- callbacks */
+
+static void
+print_ticket(void *user, size_t rank, const char *ticket)
+{
+    const invite_request *p = user;
+    FILE *out = p->json ? stderr : stdout;
+
+    dialogue_interrupt();
+    terminal_line(stderr, "p2popt invite: ticket for node %zu, valid for %s. Its site runs: p2popt join TICKET%s",
+                  rank, p2p_quantity_format(P2P_TIME, p->site.meeting.lifetime).s, p->has_table ? " FILE" : "");
+    fprintf(out, "%s\n", ticket);
+    fflush(out);
+}
+
+static p2p_status
+approve(void *user, const p2p_card *guest, const char *code, int again)
+{
+    (void)user;
+    return dialogue_ask(again, "Approve %s? Its operator must see the pair code %s.",
+                        guest->name[0] != '\0' ? guest->name : guest->endpoint, code);
+}
+
+/* Without a relay, two sites behind NAT cannot be neighbours. */
+static int
+needs_star(const p2p_swarm *swarm)
+{
+    size_t hidden = 0;
+
+    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
+        hidden += p2p_swarm_endpoint(swarm, rank) != NULL && strcmp(p2p_swarm_endpoint(swarm, rank), "nat") == 0;
+    return hidden > 1 && !swarm_arguments_given("topology");
+}
+
+/* A program without a table has its own defaults, so auto chooses nothing for it. */
+static p2p_status
+choose(void *user, p2p_swarm *swarm)
+{
+    invite_request *p = user;
+    p2p_status st = P2P_OK;
+
+    dialogue_interrupt();
+    if ((p->choice.keeps = needs_star(swarm) ? "topology" : NULL) != NULL) {
+        terminal_line(stderr, "p2popt invite: several sites accept no connections, so the topology is star");
+        st = p2p_swarm_set(swarm, "topology", "star");
+    }
+    if (st != P2P_OK || (!p->has_table && p->choice.method == NULL))
+        return st;
+    st = method_choice_apply(&p->choice, swarm, p2p_swarm_size(swarm), NULL);
+    if (st == P2P_OK && strcmp(p->announced, p->choice.rules.reason) != 0)
+        method_choice_print(&p->cmd, &p->choice);
+    strcpy(p->announced, p->choice.rules.reason);
+    return st;
+}
+
+/* ---- the command line */
+
+static void
+take_option(invite_request *p, p2p_swarm *swarm, int opt)
+{
+    switch (opt) {
+    case OPTION_NODES:
+        p->nodes = (size_t)command_integer(&p->cmd, "nodes", optarg, 2, MAX_NODES);
+        break;
+    case OPTION_LABEL:
+        p->table.label = optarg;
+        break;
+    case OPTION_RELAY:
+        p->site.meeting.relay = optarg;
+        break;
+    case OPTION_EXPIRES:
+        p->site.meeting.lifetime = command_quantity(&p->cmd, "expires", P2P_TIME, optarg, 1, 365.0 * DAY);
+        break;
+    default:
+        if (!method_choice_take(&p->cmd, &p->choice, swarm, opt, optarg))
+            swarm_arguments_take(&p->cmd, swarm, opt, optarg);
+    }
+}
+
+/* The short form would assume that a missing file is on another machine. */
+static void
+take_table(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
+{
+    if (optind < argc && strchr(argv[optind], ':') == NULL && strcmp(argv[optind], "-") != 0 &&
+        access(argv[optind], R_OK) != 0)
+        exit(command_failure(&p->cmd, p2p_fail(P2P_EIO, "%s: cannot be read: %s", argv[optind], strerror(errno))));
+    short_form_take(&p->cmd, &p->table, argc, argv, swarm, NULL);
+    if (!(p->has_table = *p2p_swarm_get(swarm, "data") != '\0')) {
+        if (swarm_arguments_given("problem") || p->site.site.dry_run || p->choice.links_given ||
+            (p->choice.step != NULL && p->choice.method == NULL))
+            exit(command_usage_error(&p->cmd,
+                                     "the table of this site is missing: expected FILE --label COLUMN, or --data"));
+        return;
+    }
+    if (!swarm_arguments_given("shard"))
+        p2p_swarm_set(swarm, "shard", "own");
+    if (p->table.choice.path == NULL) {
+        short_form_name_table(&p->cmd, &p->table, p2p_swarm_get(swarm, "data"));
+        p2p_swarm_set(swarm, "data", p->table.path.s);
+    }
+    p->table.is_own = 0; /* each guest names its own path */
+}
+
+static void
+read_arguments(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
+{
+    int opt;
+
+    p->site.cmd = &p->cmd;
+    p->site.meeting.lifetime = DAY;
+    while ((opt = command_next_option(&p->cmd, argc, argv)) != -1) {
+        p->json |= opt == OPTION_NODE_JSON;
+        if (!site_meeting_take(&p->site, opt, argc, argv))
+            take_option(p, swarm, opt);
+    }
+    if (p->nodes == 0)
+        exit(command_usage_error(&p->cmd, "--nodes is missing"));
+    take_table(p, swarm, argc, argv);
+    swarm_arguments_check(&p->cmd, swarm);
+}
+
+/* ---- the command */
+
+static int
+dry_run(invite_request *p, p2p_swarm *swarm)
+{
+    offer_review review = { .cmd = &p->cmd, .site = &p->site.site };
+    p2p_status st = P2P_OK;
+
+    short_form_print(&p->cmd, &p->table);
+    for (size_t rank = 0; rank < p->nodes && st == P2P_OK; rank++)
+        st = p2p_swarm_add(swarm, NULL, NULL);
+    if (st == P2P_OK && (st = choose(p, swarm)) == P2P_OK)
+        st = offer_review_ask(&review, swarm, 0, 0);
+    return st == P2P_OK ? command_flush(&p->cmd) : command_failure(&p->cmd, st);
+}
+
+static int
+meet(invite_request *p, const p2p_swarm *settings)
+{
+    p2p_meeting *meeting = &p->site.meeting;
+    p2p_swarm *swarm;
+
+    site_meeting_begin(&p->site, p->has_table ? p->table.output : "site", 0);
+    short_form_print(&p->cmd, &p->table);
+    meeting->on_ticket = print_ticket;
+    meeting->approve = p->site.yes ? NULL : approve;
+    meeting->choose = choose;
+    return site_meeting_end(&p->site, &swarm, p2p_swarm_invite(&swarm, settings, p->nodes - 1, meeting));
+}
+
+static int
+run(int argc, char **argv)
+{
+    static invite_request p;
+    p2p_swarm *settings;
+    p2p_status st;
+    int status;
+
+    /* People answer tickets, and sites can be cut off for days. They wait for two weeks. */
+    if ((st = p2p_swarm_new(&settings)) != P2P_OK ||
+        (st = p2p_swarm_set(settings, "connect-timeout", "14d")) != P2P_OK)
+        return command_failure(&invite_command, st);
+    p.cmd = swarm_arguments_join(&invite_command, settings);
+    read_arguments(&p, settings, argc, argv);
+    status = p.site.site.dry_run ? dry_run(&p, settings) : meet(&p, settings);
+    p2p_swarm_destroy(&settings);
+    if (status != EXIT_OK || p.site.site.dry_run)
+        return status;
+    return p.has_table ? site_meeting_run_node(&p.site) : site_meeting_print_use(&p.site);
+}
+
+const command invite_command = {
+    .name = "invite",
+    .summary = "Start a swarm of sites with tickets",
+    .usage = "--nodes N [FILE --label COLUMN] [OPTION]...",
+    .options = options,
+    .run = run,
+    .examples = { { "Invite two other sites in the same network",
+                    "p2popt invite --nodes 3 mine.csv --label outcome" },
+                  { "Invite sites behind NAT or a proxy",
+                    "p2popt invite --nodes 3 mine.csv --label outcome --relay vps.example:443" } },
+    .operands = "FILE",
+};

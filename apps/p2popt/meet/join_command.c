@@ -1,0 +1,85 @@
+/* p2popt join: take part in a swarm with a ticket of p2popt invite. */
+#include "commands.h"
+#include "common/short_form.h"
+#include "meet/site_meeting.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { TICKET_SIZE = 1024 };
+
+static const command_option options[] = {
+    OPTION_GROUP(GROUP_COMMON),
+    MEETING_OPTIONS("agree to the settings without a question, but not to a run without masks",
+                    "print one JSON object at the end, and nothing else, on standard output"),
+    { NULL, 0, NULL, NULL },
+};
+
+/* A terminal gives one line. A file may have a ticket that a mail program has wrapped. */
+static void
+read_ticket(char ticket[TICKET_SIZE])
+{
+    size_t used = 0;
+    ssize_t got;
+
+    if (isatty(STDIN_FILENO)) {
+        fputs("Ticket: ", stderr);
+        fflush(stderr);
+    }
+    while ((got = read(STDIN_FILENO, ticket + used, TICKET_SIZE - 1 - used)) > 0 && !isatty(STDIN_FILENO))
+        used += (size_t)got;
+}
+
+/* Other users of the machine can read a command line. */
+static void
+take_ticket(char ticket[TICKET_SIZE], char *word)
+{
+    snprintf(ticket, TICKET_SIZE, "%s", word);
+    memset(word, 'x', strlen(word));
+}
+
+static int
+run(int argc, char **argv)
+{
+    static site_meeting site = { .cmd = &join_command };
+    static short_form table;
+    char ticket[TICKET_SIZE] = "";
+    p2p_swarm *swarm;
+    int opt, from_stdin, status;
+
+    while ((opt = command_next_option(&join_command, argc, argv)) != -1)
+        site_meeting_take(&site, opt, argc, argv);
+    if (optind == argc)
+        return command_usage_error(&join_command, "the ticket is missing: expected a line of p2popt invite, or -");
+    if ((from_stdin = strcmp(argv[optind], "-") == 0))
+        read_ticket(ticket);
+    else
+        take_ticket(ticket, argv[optind]);
+    if (++optind < argc) {
+        short_form_name_table(&join_command, &table, argv[optind++]);
+        site.meeting.data = table.path.s;
+    }
+    command_no_operands(&join_command, argc, argv);
+    site.review.asks = !site.yes;
+    site_meeting_begin(&site, site.meeting.data != NULL ? table.output : "site", from_stdin);
+    status = site_meeting_end(&site, &swarm, p2p_swarm_join(&swarm, ticket, &site.meeting));
+    sodium_memzero(ticket, sizeof ticket);
+    if (status != EXIT_OK)
+        return status;
+    return site.meeting.data != NULL ? site_meeting_run_node(&site) : site_meeting_print_use(&site);
+}
+
+const command join_command = {
+    .name = "join",
+    .summary = "Take part in a swarm with a ticket",
+    .usage = "TICKET|- [FILE] [OPTION]...",
+    .options = options,
+    .run = run,
+    .examples = { { "Join with the own table, and answer the question", "p2popt join \"$TICKET\" mine.csv" },
+                  { "Read the ticket from a file, and ask nothing",
+                    "p2popt join - mine.csv --name bonn --yes <ticket.txt" } },
+    .operands = "TICKET FILE",
+};

@@ -1,0 +1,111 @@
+#include "meet/offer_review.h"
+
+#include "meet/dialogue.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int
+is_main_key(const p2p_swarm *offer, const char *key)
+{
+    static const char *const keys[] = { "problem", "method", "topology", "compressor" };
+
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        if (strcmp(key, keys[i]) == 0)
+            return *p2p_swarm_get(offer, "data") != '\0';
+    return 0;
+}
+
+static void
+print_settings(const offer_review *self, const p2p_swarm *offer, const p2p_swarm *defaults, size_t rank)
+{
+    fprintf(stderr, "p2popt %s: this site is node %zu of %zu. The settings, without most defaults:\n",
+            self->cmd->name, rank, p2p_swarm_size(offer));
+    for (const p2p_option *o = p2p_swarm_options(); o->key != NULL; o++) {
+        const char *value = p2p_swarm_get(offer, o->key);
+
+        if (is_main_key(offer, o->key) || strcmp(value, p2p_swarm_get(defaults, o->key)) != 0)
+            fprintf(stderr, "    %s: %s\n", o->key,
+                    o->type == P2P_OPT_TIME ? p2p_quantity_format(P2P_TIME, strtod(value, NULL)).s : value);
+    }
+}
+
+/* p2p_node_check needs endpoints and keys, which an offer does not have yet. */
+static p2p_status
+check_node(const p2p_swarm *offer, size_t own_rank)
+{
+    p2p_identity own = { "", "" }, other;
+    p2p_node_config config = { .size = sizeof config, .rank = own_rank, .identity = &own };
+    p2p_status st = p2p_swarm_copy_settings(&config.swarm, offer);
+
+    for (size_t rank = 0; rank < p2p_swarm_size(offer) && st == P2P_OK; rank++) {
+        p2p_identity *identity = rank == own_rank ? &own : &other;
+        char endpoint[48];
+
+        snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.1:%zu", 5600 + rank);
+        if ((st = p2p_identity_new(identity)) == P2P_OK)
+            st = p2p_swarm_add_identity(config.swarm, endpoint, identity);
+    }
+    if (st == P2P_OK)
+        st = p2p_node_check(&config);
+    p2p_swarm_destroy(&config.swarm);
+    return st;
+}
+
+static p2p_status
+disclose(offer_review *self, p2p_swarm *offer, size_t rank)
+{
+    p2p_node_config config = { .size = sizeof config, .swarm = offer, .rank = rank };
+    p2p_disclosure disclosure = { .size = sizeof disclosure };
+    p2p_status st;
+
+    site_prepare(self->site, self->folder, &config);
+    if ((st = p2p_node_disclose(&config, &disclosure)) != P2P_OK)
+        return st;
+    fputs(disclosure.text, stderr);
+    free(disclosure.text);
+    if (disclosure.refusal.status != P2P_OK)
+        return p2p_fail(disclosure.refusal.status, "%s", disclosure.refusal.text);
+    if (!self->site->allow_unmasked)
+        snprintf(self->reason, sizeof self->reason, "%s", disclosure.consent);
+    return check_node(offer, rank);
+}
+
+/* A consent in the dialogue holds only for the settings that were shown. */
+static p2p_status
+present(offer_review *self, p2p_swarm *offer, size_t rank)
+{
+    p2p_swarm *defaults;
+    const p2p_status st = p2p_swarm_new(&defaults);
+
+    self->site->allow_unmasked &= !self->was_allowed;
+    self->was_allowed = 0;
+    self->reason[0] = '\0';
+    if (st != P2P_OK)
+        return st;
+    dialogue_interrupt();
+    print_settings(self, offer, defaults, rank);
+    p2p_swarm_destroy(&defaults);
+    if (*p2p_swarm_get(offer, "data") != '\0')
+        return disclose(self, offer, rank);
+    fputs("Other sites receive the models or updates of your program, which can reveal its training data.\n", stderr);
+    return P2P_OK;
+}
+
+p2p_status
+offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again)
+{
+    p2p_status st = again ? P2P_OK : present(self, offer, rank);
+    const int is_unmasked = self->reason[0] != '\0';
+
+    if (st != P2P_OK || self->site->dry_run || (!self->asks && !is_unmasked))
+        return st;
+    if (!self->has_terminal)
+        return p2p_fail(P2P_EINVAL, "%s; --allow-unmasked agrees to this, but --yes does not", self->reason);
+    st = dialogue_ask(again, "%s",
+                      is_unmasked ? "Take part, although other sites see sums of this site alone?" : "Take part?");
+    if (st == P2P_OK && is_unmasked)
+        self->site->allow_unmasked = self->was_allowed = 1;
+    return st == P2P_EREFUSED ? p2p_fail(st, "this site does not take part, and no data have left it") : st;
+}

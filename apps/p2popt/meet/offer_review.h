@@ -1,0 +1,22 @@
+/* Shows the settings of a meeting and what they reveal, and asks the operator of the site. */
+#ifndef OFFER_REVIEW_H
+#define OFFER_REVIEW_H
+
+#include "operate/site_arguments.h"
+
+typedef struct {
+    const command *cmd;
+    site_arguments *site; /* a yes to a run without masks sets its allow_unmasked */
+    const char *folder;   /* of the site, with the record of earlier runs; or NULL */
+    int asks;             /* 1: ask in any case. 0: ask only for the consent to a run without masks */
+    int has_terminal;
+
+    /* private */
+    int was_allowed;  /* by the dialogue */
+    char reason[512]; /* why the run needs that consent */
+} offer_review;
+
+/** The question `agree` of p2p_meeting. It also fails if the table of the site does not fit the offer. */
+p2p_status offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again);
+
+#endif

@@ -1,0 +1,232 @@
+#include "meet/site_meeting.h"
+
+#include "commands.h"
+#include "common/progress.h"
+#include "common/shell_word.h"
+#include "common/terminal.h"
+#include "meet/dialogue.h"
+#include "operate/log_level.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static volatile sig_atomic_t is_interrupted;
+
+/* ---- options */
+
+/* A later option replaces an earlier one. */
+static void
+pass_on(site_meeting *self, const char *name, const char *argument)
+{
+    size_t i = 0;
+
+    while (i < self->word_count && strcmp(self->words[i], name) != 0)
+        i += 2;
+    self->words[i] = name;
+    self->words[i + 1] = argument;
+    self->word_count += i == self->word_count ? 2 : 0;
+}
+
+static const command_option *
+row_of(const command *cmd, int opt)
+{
+    const command_option *row = cmd->options;
+
+    while (row->code != opt)
+        row++;
+    return row;
+}
+
+/* A mistake must show before a ticket is used. */
+static int
+take_for_node(site_meeting *self, int opt, int argc, char **argv)
+{
+    const command_option *row = row_of(self->cmd, opt);
+    const char *argument = row->argument != NULL ? optarg : NULL;
+    const int next = optind;
+
+    if ((opt < OPTION_NODE_LISTEN || opt >= OPTION_NODE_END) && !site_take(&self->site, opt, optarg) &&
+        !saving_take(self->cmd, &self->saving, opt, optarg))
+        return 0;
+    if (opt == OPTION_NODE_LISTEN)
+        self->meeting.listen = optarg;
+    if (opt == OPTION_NODE_LOG_LEVEL)
+        log_level_of(self->cmd, optarg);
+    if (opt == OPTION_NODE_WEB)
+        web_page_take(&(web_page){ 0 }, self->cmd, argc, argv);
+    pass_on(self, row->name, optind > next ? argv[next] : argument);
+    return 1;
+}
+
+int
+site_meeting_take(site_meeting *self, int opt, int argc, char **argv)
+{
+    switch (opt) {
+    case OPTION_SITE_NAME:
+        self->meeting.name = optarg;
+        return 1;
+    case OPTION_SITE_HOST:
+        self->meeting.host = optarg;
+        return 1;
+    case OPTION_SITE_YES:
+        self->yes = 1;
+        return 1;
+    case OPTION_SITE_OUTPUT:
+        self->output = optarg;
+        return 1;
+    default:
+        return take_for_node(self, opt, argc, argv);
+    }
+}
+
+/* ---- the meeting */
+
+static void
+on_signal(int number)
+{
+    (void)number;
+    is_interrupted = 1;
+}
+
+/* A second signal ends the process at once. An ignored one stays ignored, as after nohup. */
+static void
+handle_signals(void (*handler)(int))
+{
+    static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
+    const struct sigaction action = { .sa_handler = handler, .sa_flags = (int)SA_RESETHAND };
+    struct sigaction before;
+
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+        if (sigaction(numbers[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN)
+            sigaction(numbers[i], &action, NULL);
+}
+
+static p2p_status
+on_wait(void *user)
+{
+    (void)user;
+    progress_postpone();
+    return is_interrupted ? p2p_fail(P2P_EUSER, "stopped before the swarm was complete") : P2P_OK;
+}
+
+static void
+on_log(void *user, int level, size_t rank, const char *line)
+{
+    const site_meeting *self = user;
+
+    (void)rank;
+    dialogue_interrupt();
+    terminal_line(stderr, "p2popt %s: %s%s", self->cmd->name, level <= 1 ? "warning: " : "", line);
+}
+
+static p2p_status
+agree(void *user, p2p_swarm *offer, size_t rank, int again)
+{
+    site_meeting *self = user;
+
+    return offer_review_ask(&self->review, offer, rank, again);
+}
+
+void
+site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
+{
+    p2p_meeting *m = &self->meeting;
+    p2p_status st;
+
+    saving_check(self->cmd, &self->saving);
+    self->review.cmd = self->cmd;
+    self->review.site = &self->site;
+    self->review.has_terminal = !self->yes && dialogue_open(stdin_is_used);
+    if (!self->yes && !self->review.has_terminal)
+        exit(command_usage_error(self->cmd, "there is no terminal for the questions: expected one, or --yes"));
+    st = saving_prepare(&self->saving, &(p2p_node_config){ 0 });
+    saving_clear(&self->saving);
+    handle_signals(on_signal);
+    if (st != P2P_OK ||
+        (st = site_folder_name(&self->folder, self->output != NULL ? self->output : folder)) != P2P_OK ||
+        (st = site_folder_claim(&self->folder, m->name, &self->identity)) != P2P_OK)
+        exit(command_failure(self->cmd, st));
+    self->review.folder = self->folder.path;
+    m->size = sizeof *m;
+    m->identity = &self->identity;
+    m->agree = agree;
+    m->on_wait = on_wait;
+    m->on_log = on_log;
+    m->user = self;
+}
+
+int
+site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status)
+{
+    p2p_identity_clear(&self->identity);
+    dialogue_interrupt();
+    if (status == P2P_OK)
+        status = p2p_swarm_write(*swarm, self->folder.description);
+    p2p_swarm_destroy(swarm);
+    handle_signals(SIG_DFL);
+    if (status == P2P_OK)
+        return EXIT_OK;
+    site_folder_release(&self->folder);
+    return command_failure(self->cmd, status);
+}
+
+/* ---- after the meeting */
+
+static void
+print_restart(const site_meeting *self)
+{
+    fprintf(stderr, "p2popt %s: to %s this site: p2popt node", self->cmd->name,
+            self->site.dry_run ? "start" : "restart");
+    for (size_t i = 0; i < self->word_count; i += 2)
+        if (self->words[i + 1] != NULL)
+            fprintf(stderr, " --%s %s", self->words[i], shell_quoted(self->words[i + 1]).s);
+        else if (strcmp(self->words[i], "dry-run") != 0)
+            fprintf(stderr, " --%s", self->words[i]);
+    fputs(self->saving.folder != NULL ? " --resume-if-any\n" : "\n", stderr);
+}
+
+/* The node reads a command line, so it behaves exactly as after a restart. */
+static int
+call_node(const site_meeting *self)
+{
+    char names[NODE_WORDS / 2][32], *argv[NODE_WORDS + 2] = { (char[]){ "node" } };
+    int argc = 1;
+
+    for (size_t i = 0; i < self->word_count; i += 2) {
+        snprintf(names[i / 2], sizeof *names, "--%s", self->words[i]);
+        argv[argc++] = names[i / 2];
+        if (self->words[i + 1] != NULL)
+            argv[argc++] = (char *)self->words[i + 1];
+    }
+    optind = 0; /* getopt starts again */
+    return node_command.run(argc, argv);
+}
+
+int
+site_meeting_run_node(site_meeting *self)
+{
+    char descriptor[16];
+
+    pass_on(self, "swarm", self->folder.description);
+    pass_on(self, "certificate", self->folder.certificate);
+    pass_on(self, "output", self->folder.path);
+    if (self->site.allow_unmasked)
+        pass_on(self, "allow-unmasked", NULL);
+    print_restart(self);
+    progress_postpone();
+    snprintf(descriptor, sizeof descriptor, "%d", self->meeting.listen_fd);
+    if (self->meeting.listen_fd > 0)
+        pass_on(self, "listen-fd", descriptor);
+    return call_node(self);
+}
+
+int
+site_meeting_print_use(const site_meeting *self)
+{
+    fprintf(stderr, "p2popt %s: the swarm has no table, so a program must run this site: ", self->cmd->name);
+    fprintf(stderr, "p2popt.Swarm.read(\"%s\", key=\"%s_secret\"), or p2p_node_open\n", self->folder.description,
+            self->folder.certificate);
+    return command_flush(self->cmd);
+}

@@ -1,0 +1,89 @@
+/* What p2popt invite and p2popt join have in common: their options, the meeting, and the node that runs after it. */
+#ifndef SITE_MEETING_H
+#define SITE_MEETING_H
+
+#include "common/saving_arguments.h"
+#include "meet/offer_review.h"
+#include "meet/site_folder.h"
+#include "run/failed_sites.h"
+#include "web/web_page.h"
+
+enum {
+    OPTION_SITE_NAME = 700,
+    OPTION_SITE_HOST,
+    OPTION_SITE_YES,
+    OPTION_SITE_OUTPUT,
+    /* The node gets the following ones. */
+    OPTION_NODE_LISTEN,
+    OPTION_NODE_WEB,
+    OPTION_NODE_CONTROL,
+    OPTION_NODE_METRICS,
+    OPTION_NODE_MISSING,
+    OPTION_NODE_JSON,
+    OPTION_NODE_LOG,
+    OPTION_NODE_LOG_LEVEL,
+    OPTION_NODE_END
+};
+
+/* clang-format off */
+#define MEETING_OPTIONS(yes, json) \
+    { "name", OPTION_SITE_NAME, "NAME", "name of this site, in logs and in the model [the name of the machine]" }, \
+    { "yes", OPTION_SITE_YES, NULL, yes }, \
+    { "output", OPTION_SITE_OUTPUT, "DIR", "folder for the description, the key and the model [FILE-model, or site]" }, \
+    FORCE_OPTION, \
+    WEB_OPTION(OPTION_NODE_WEB), \
+    START_OPTION, \
+    SITE_OPTIONS, \
+    OPTION_GROUP(GROUP_NETWORK), \
+    { "host", OPTION_SITE_HOST, "HOST[:PORT]|nat", "where the others reach this site [the relay, or a guess]" }, \
+    { "listen", OPTION_NODE_LISTEN, "ENDPOINT", "endpoint to bind [that of --host]" }, \
+    { "control", OPTION_NODE_CONTROL, "FILE", "socket for p2popt status, stop and admit, for this user only" }, \
+    { "metrics-listen", OPTION_NODE_METRICS, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" }, \
+    OPTION_GROUP(GROUP_FAILURES), \
+    { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints" }, \
+    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [1000]" }, \
+    ALLOW_MISSING_OPTION(OPTION_NODE_MISSING), \
+    OPTION_GROUP(GROUP_OUTPUT), \
+    { "json", OPTION_NODE_JSON, NULL, json }, \
+    { "log", OPTION_NODE_LOG, "FILE", "log file of the node instead of standard error; SIGHUP reopens it" }, \
+    { "log-level", OPTION_NODE_LOG_LEVEL, "error|warning|notice|debug", "least important messages of the node [notice]" }
+/* clang-format on */
+
+enum { NODE_WORDS = 64 };
+
+/** Set cmd, and zero the rest. */
+typedef struct {
+    const command *cmd;
+    const char *output;
+    int yes;
+    p2p_meeting meeting; /* its user is this struct */
+    p2p_identity identity;
+    site_folder folder;
+    site_arguments site;
+    saving_arguments saving;
+    offer_review review;
+    const char *words[NODE_WORDS]; /* options for the node: pairs of a name and an argument or NULL */
+    size_t word_count;
+} site_meeting;
+
+/** Returns 1 if the option is one of MEETING_OPTIONS. A wrong argument ends the process. */
+int site_meeting_take(site_meeting *self, int opt, int argc, char **argv);
+
+/**
+ * Check the options, claim the folder, make the key pair and set the common callbacks. An error ends the process.
+ *
+ * @param folder        the default of --output.
+ * @param stdin_is_used as for dialogue_open.
+ */
+void site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used);
+
+/** Write the description after a meeting, and destroy it. After a failure, remove the key. Returns an exit status. */
+int site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status);
+
+/** Print the command that restarts the node, and run the node. Returns an exit status. */
+int site_meeting_run_node(site_meeting *self);
+
+/** Print how a program uses the folder of a swarm without tables. Returns an exit status. */
+int site_meeting_print_use(const site_meeting *self);
+
+#endif

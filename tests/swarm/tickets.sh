@@ -1,0 +1,196 @@
+#!/bin/sh
+# p2popt invite and p2popt join as processes. Site RANK works in the folder RANK, and has the log RANK.log.
+. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/sites_lib.sh"
+
+mkdir bin && ln -s "$P2POPT" bin && PATH=$work/bin:$PATH
+pooled_fit() { python3 "$SRCDIR/tests/swarm/sites/pooled_fit.py" "$@"; }
+pooled_fit write || exit 99
+here="--host 127.0.0.1" via=
+
+scene() { mkdir "$work/$1" && cd "$work/$1" && cp -R ../0 ../1 ../2 . && : >tickets; }
+# start NAME FOLDER COMMAND...: $pidNAME is its process.
+start() {
+    name=$1 folder=$2
+    shift 2
+    : >"$name.log"
+    (cd "$folder" && exec "$@") >>"$name.log" 2>&1 </dev/null &
+    eval "pid$name=$!"
+    started="$started $!"
+}
+invite() { start 0 0 sh -c 'exec "$@" >../tickets' sh $via p2popt invite mine.csv --label outcome --yes --name ulm "$@"; }
+ticket() { wait_for 60 has_ticket "$1" && sed -n "$1p" tickets; }
+has_ticket() { [ "$(grep -c '^p2popt1[a-z2-7]*$' tickets)" -ge "$1" ]; }
+# join RANK NUMBER-OF-THE-TICKET [OPTION]...
+join() {
+    rank=$1 line=$(ticket "$2") || show_logs || return 1
+    shift 2
+    start "$rank" "$rank" $via p2popt join "$line" mine.csv --yes "$@"
+}
+exits() { eval "ends \$pid$1 60" && is "$status" "$2" "status of $1" || show_logs; }
+# refused STATUS TEXT TICKET [ARGUMENT]...: the last line has the text, and no folder remains.
+refused() {
+    expected=$1 text=$2
+    shift 2
+    timeout 60 p2popt join "$@" --yes --output stranger 2>refusal
+    is $? "$expected" "status" && tail -n 1 refusal >last && said last "$text" && [ ! -e stranger ]
+}
+code_in() { sed -n "s/.*$2 code \([a-z2-7-]\{19,\}\).*/\1/p" "$1.log" | tail -n 1; }
+has_pooled_fit() {
+    exits 0 0 && exits 1 0 && exits 2 0 && pooled_fit check 0/mine-model/coefficients.csv || return 1
+    for rank in 1 2; do
+        cmp 0/mine-model/model.json $rank/mine-model/model.json && [ -n "$(code_in 0 swarm)" ] &&
+            is "$(code_in $rank swarm)" "$(code_in 0 swarm)" "swarm code" || return 1
+    done
+}
+
+# talk NAME FOLDER ANSWERS COMMAND: run a shell command in a terminal. Its log appears at its end.
+talk() {
+    start "$1" "$2" sh -c 'printf "$1" | PROMPT="[y/n]" python3 "$SRCDIR/tests/in_terminal.py" 300 sh -c "$2"' sh "$3" "$4"
+}
+example() { p2popt "$1" --help | sed -n '/^Usage:/q; s/^    \$ //p' | sed -n "$2p"; }
+
+dialogue() {
+    scene dialogue && talk 0 0 'n\ny\ny\ny\n' "$(example invite 1) $here >../tickets" &&
+        refused 1 "the inviter has not approved this guest" "$(ticket 1)" 1/mine.csv || return 1
+    ticket 2 >2/ticket.txt && talk no 2 'n\n' "p2popt join - mine.csv <ticket.txt" && exits no 1 &&
+        said no.log "problem: logistic" "no data have left it" && [ ! -e 2/mine-model ] || return 1
+    talk 1 1 'what\nyes\n' "TICKET=$(ticket 3); $(example join 1)"
+    ticket 4 >2/ticket.txt && start 2 2 sh -c "$(example join 2)" && has_pooled_fit &&
+        said 0.log "Approve bonn? Its operator must see the pair code $(code_in 2 pair)." "is refused" \
+            "has not accepted the settings" && said 0/mine-model/model.json '"bonn"'
+}
+check "the examples of the help and their questions give the pooled fit, after a no of each side" dialogue
+
+secrets_stay() {
+    for rank in 0 1 2; do
+        secret=$(sed -n 's/.*secret-key = "\(.*\)"/\1/p' $rank/mine-model/site.cert_secret)
+        is "$(grep -rlF -e "$secret" .)" ./$rank/mine-model/site.cert_secret "files with the key" &&
+            is "$(stat -c %a $rank/mine-model/site.cert_secret)" 600 mode || return 1
+    done
+}
+check "each secret key is in one private file" secrets_stay
+
+mistakes() {
+    scene mistakes && ! p2popt invite --nodes 3 0/mine.csv --label outcome 2>err </dev/null &&
+        is "$(wc -l <err)" 1 lines && said err "there is no terminal for the questions" || return 1
+    ! p2popt invite --nodes 3 0/mine.csv --label outcome --yes --relay 127.0.0.1:1 >tickets 2>err &&
+        said err "the relay 127.0.0.1:1 cannot be reached" && [ ! -s tickets ] && [ ! -e mine-model ] || return 1
+    p2popt invite --nodes 3 0/mine.csv --label outcome --dry-run >tickets 2>err && said err "method: newton" &&
+        [ ! -s tickets ] && [ ! -e mine-model ] || return 1
+    invite --nodes 3 $here && line=$(ticket 1) &&
+        refused 2 "this is no ticket" 1/mine.csv && refused 2 "incomplete or altered" "${line%?}" 1/mine.csv &&
+        refused 2 "incomplete or altered" "$(echo "$line" | sed 's/./&a/30; s/.$//')" 1/mine.csv &&
+        refused 2 "for a site with a table" "$line" && refused 1 "absent.csv: cannot be read" "$line" absent.csv &&
+        refused 2 "--log-level" "$line" 1/mine.csv --log-level loud &&
+        refused 1 "is no address of this machine" "$line" 1/mine.csv --host 203.0.113.9 &&
+        ! p2popt join "$line" 1/mine.csv 2>err </dev/null && said err "there is no terminal" &&
+        join 1 1 && logs 0 "node 1 .* has agreed"
+}
+check "a mistake gives one line, and does not cost the ticket" mistakes
+
+used_ticket() { refused 1 "the ticket has been used" "$(ticket 1)" 2/mine.csv && logs 0 "was refused: the ticket has been used"; }
+check "a ticket works once" used_ticket
+
+wrong_table() {
+    sed 's/outcome/result/' 2/mine.csv >other.csv && refused 2 outcome "$(ticket 2)" other.csv &&
+        logs 0 "node 2 .* has not accepted the settings"
+}
+check "a table without the label fails before the swarm starts" wrong_table
+
+vanishing() {
+    kill $pid1 && exits 1 1 && logs 0 "node 1 .* has left" && [ ! -e 1/mine-model ] && join 1 4 --name lost &&
+        logs 0 "(lost) has agreed" && kill -9 $pid1 && logs 0 "(lost) does not answer"
+}
+check "a guest that leaves or vanishes frees its place" vanishing
+
+port_of() { python3 -c 'import base64, sys; t = sys.argv[1][7:].upper()
+print(base64.b32decode(t + "=" * (-len(t) % 8))[54:-4].split(b":")[1].decode())' "$1"; }
+flood() {
+    start flood . python3 -c '
+import socket, sys, time
+held = []
+while True:
+    held = held[-200:] + [socket.create_connection(("127.0.0.1", sys.argv[1]), source_address=("127.0.0.2", 0))]
+    if held[-1].fileno() % 2:
+        held[-1].send(b"GET / HTTP/1.0\r\n\r\n")
+    time.sleep(0.02)' "$(port_of "$(ticket 1)")"
+    logs 0 "strangers flood" && join 2 3 && join 1 5 --force && has_pooled_fit && is "$(grep -c flood 0.log)" 1 warnings
+}
+check "the invitation goes on during a flood, and gives the pooled fit" flood
+kill $pidflood 2>/dev/null
+
+expiry() {
+    scene expiry && invite --nodes 3 $here --expires 1 && logs 0 "the ticket for node 1 has expired" &&
+        refused 1 "expired" "$(ticket 1)" 1/mine.csv && ticket 3 && kill $pid0 && exits 0 1 && [ ! -e 0/mine-model ]
+}
+check "an expired ticket is refused and replaced" expiry
+
+farewell() {
+    scene farewell && invite --nodes 3 $here && join 1 1 && logs 0 "has agreed" && kill $pid0 && exits 0 1 && exits 1 1 &&
+        said 1.log "the meeting has ended without a swarm"
+}
+check "a guest learns that the inviter has stopped" farewell
+
+# The graph of the file is a path with site 0 in its middle. The run lasts until it is stopped.
+restart() {
+    scene restart && printf '1 0\n0 2\n' >0/net.edges &&
+        invite --nodes 3 $here --topology file:net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
+            --report-every 50 --round-timeout 2 --allow-unmasked --allow-missing --control control &&
+        join 1 1 --allow-unmasked --allow-missing && join 2 2 --allow-unmasked --allow-missing && together &&
+        said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "runs already" "$(ticket 1)" 1/mine.csv || return 1
+    kill -9 $pid2 && ends $pid2 60 && start 2 2 sh -c "exec $(sed -n 's/.*to restart this site: //p' 2.log)" && together &&
+        p2popt stop 0/control && exits 0 0 && exits 1 0 && exits 2 0
+}
+check "a graph travels inline, and a crashed site restarts with the printed command" restart
+
+# Two sites have no masks.
+consent() {
+    scene consent && ! p2popt invite --nodes 2 0/mine.csv --label outcome $here --yes >tickets 2>err && [ ! -s tickets ] &&
+        said err "--allow-unmasked agrees to this, but --yes does not" || return 1
+    talk 0 0 'y\ny\ny\ny\n' "p2popt invite --nodes 2 mine.csv --label outcome $here >../tickets"
+    refused 2 "--allow-unmasked agrees" "$(ticket 1)" 1/mine.csv && said refusal "may compute rows of this site" &&
+        refused 2 "rows" "$(ticket 2)" 1/mine.csv --allow-unmasked --limits rows=100 || return 1
+    talk 1 1 'y\n' "p2popt join $(ticket 3) mine.csv" && exits 0 0 && exits 1 0 &&
+        said 1.log "although other sites see sums of this site alone" "--output mine-model --allow-unmasked"
+}
+check "a yes on the terminal is the consent to a run without masks, and --yes is not" consent
+
+late_start() {
+    scene late && invite --nodes 3 $here && join 1 1 && join 2 2 --dry-run && exits 2 0 && [ ! -s 2/mine-model/sent.jsonl ] &&
+        mv 2.log dry.log && start 2 2 sh -c "exec $(sed -n 's/.*to start this site: //p' dry.log)" && exits 2 0 &&
+        exits 0 0 && pooled_fit check 2/mine-model/coefficients.csv
+}
+check "after a dry run, the printed command starts the site" late_start
+
+hidden_guests() {
+    scene hidden && invite --nodes 3 $here --allow-unmasked && join 1 1 --host nat --allow-unmasked &&
+        logs 0 "has agreed" && join 2 2 --host nat --allow-unmasked && has_pooled_fit &&
+        said 1.log "the inviter has changed the settings" "topology: star"
+}
+check "the method is chosen for the endpoints of all sites" hidden_guests
+
+free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
+at_relay() {
+    scene relay && port=$(free_port) && start relay . twist3 transitrelay --port="tcp:$port:interface=127.0.0.1" &&
+        logs relay "starting on" && invite --nodes 3 --relay "127.0.0.1:$port" && join 1 1 && logs 0 "has agreed" &&
+        refused 1 "it has been used" "$(ticket 1)" 2/mine.csv && join 2 2 $here && has_pooled_fit &&
+        said 2.log "node 0 (ulm) at relay://127.0.0.1:$port" && grep "member: node 1 .* at relay://" 2.log &&
+        grep "member: node 2 .* at tcp://" 2.log
+}
+if command -v twist3 >/dev/null; then
+    check "sites meet at a relay, and use it unless they name a host" at_relay
+else
+    skip "sites meet at a relay" "needs magic-wormhole-transit-relay"
+fi
+
+# Site 2 has no default route.
+one_network() {
+    scene network && ip -n "$space-2" route del default && ip -n "$space-2" route add 10.9.0.0/16 via 10.9.2.1 &&
+        via="ip netns exec $space-0" && invite --nodes 3 && via="ip netns exec $space-1" && join 1 1 &&
+        via="ip netns exec $space-2" && join 2 2 && has_pooled_fit &&
+        said 2.log "guessing that the others reach this site at tcp://10.9.2.2:5600" "at tcp://10.9.0.2:5600" &&
+        ! unshare -n p2popt invite --nodes 2 --yes 2>err && said err "this machine has no address in a network"
+}
+check_as_root "in one network, the sites find their addresses" one_network
+plan
