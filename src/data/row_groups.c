@@ -30,7 +30,7 @@ void
 p2pi_row_groups_deal(uint8_t *groups, size_t rows, const double *labels, size_t folds)
 {
     double classes[P2PI_CLASSES_MAX];
-    size_t dealt[P2PI_CLASSES_MAX] = { 0 }, known = 0;
+    size_t given[P2PI_CLASSES_MAX] = { 0 }, known = 0;
 
     for (size_t j = 0; j < rows; j++) {
         const double label = labels != NULL ? labels[j] : 0;
@@ -41,7 +41,7 @@ p2pi_row_groups_deal(uint8_t *groups, size_t rows, const double *labels, size_t 
         if (c == known && known < P2PI_CLASSES_MAX)
             classes[known++] = label;
         if (groups[j] != P2PI_HELD_OUT)
-            groups[j] = (uint8_t)(dealt[c % P2PI_CLASSES_MAX]++ % folds);
+            groups[j] = (uint8_t)(given[c % P2PI_CLASSES_MAX]++ % folds);
     }
 }
 
