@@ -1,11 +1,13 @@
 """A start without files: the key and the port of this process, and the all-gather through the store of torchrun."""
 
+import concurrent.futures
 import contextlib
 import dataclasses
 import datetime
 import logging
 import os
 import socket
+import threading
 import time
 from typing import Any, Callable, Iterator, Sequence
 
@@ -98,11 +100,29 @@ def gathered(handle: Any, gather: Gather, rank: int, nodes: int, **names: str | 
     return _start(handle, call, **names)
 
 
+def _interruptible(start: Callable[[], tuple[int, Seat]]) -> tuple[int, Seat]:
+    """Python handles Ctrl-C only between calls of the library, so another thread makes a long call."""
+    result: concurrent.futures.Future[tuple[int, Seat]] = concurrent.futures.Future()
+
+    def call() -> None:
+        try:
+            result.set_result(start())
+        except Exception as error:
+            result.set_exception(error)
+
+    threading.Thread(target=call, daemon=True).start()
+    return result.result()
+
+
 def launched(handle: Any, interface: str | None) -> tuple[int, Seat]:
     """Append one node for each rank of the launcher to a p2p_swarm."""
     found = _find()
     if text(found.name) != "torchrun":
-        return _start(handle, lambda launch: check(lib.p2p_swarm_launched(handle, launch)), interface=interface)
+
+        def call(launch: Any) -> None:
+            check(lib.p2p_swarm_launched(handle, launch))
+
+        return _interruptible(lambda: _start(handle, call, interface=interface))
     seconds = float(text(lib.p2p_swarm_get(handle, b"connect-timeout")))
     gather = StoreGather(_open_store(seconds), found.rank, found.nodes, seconds)
     return gathered(

@@ -2,6 +2,8 @@
 
 import concurrent.futures
 import os
+import signal
+import socket
 import threading
 
 import numpy as np
@@ -10,7 +12,7 @@ import pytest
 import p2popt
 from p2popt._launch import StoreGather
 from p2popt._library import ffi
-from processes import PATIENCE, wait_until
+from processes import PATIENCE, Process, free_ports, wait_until
 
 
 def in_threads(function, count):
@@ -98,6 +100,25 @@ def test_without_a_launcher_there_is_no_swarm(monkeypatch):
     monkeypatch.setenv("WORLD_SIZE", "2")
     with pytest.raises(p2popt.InvalidArgument, match="RANK is set, but MASTER_ADDR is not"):
         p2popt.Swarm.launched()
+
+
+def test_ctrl_c_ends_the_wait_for_other_ranks():
+    (port,) = free_ports(1)
+
+    def start():
+        os.environ.update(P2POPT_MEET=f"localhost:{port}", P2POPT_SECRET="s" * 16, P2POPT_RANK="0", P2POPT_NODES="2")
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        with pytest.raises(KeyboardInterrupt):
+            p2popt.Swarm.launched(connect_timeout="1d")
+
+    def listens():
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", port)) == 0
+
+    with Process(start) as process:
+        wait_until(listens)
+        os.kill(process.pid, signal.SIGINT)
+        process.result()
 
 
 class Store(dict):
