@@ -8,9 +8,7 @@ enter() {
     cp "$1/ulm/patients.csv" site-0.csv && cp "$1/bonn/patients.csv" site-1.csv && cp "$1/hof/patients.csv" site-2.csv
 }
 
-# The problem of the reference, which scikit-learn has solved for the pooled rows.
-problem="--problem logistic:lambda=0.001"
-# is_optimal MODEL: it has the coefficients of the reference.
+# is_optimal MODEL: it has the coefficients that an independent solver has found for the pooled rows.
 is_optimal() {
     sed -n 's/^coefficient //p' "$SRCDIR/examples/hospitals/reference.txt" | while read -r name expected; do
         echo "$name $expected $(json coefficients <"$1" | json "$name")"

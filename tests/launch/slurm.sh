@@ -51,7 +51,7 @@ ended() { wait_for 180 has_left && is "$(squeue -h -t all -j "$job" -o %T)" "$1"
 logs() { wait_for 180 grep -q -e "$1" job.log || { echo "the job does not log: $1"; tail -n 20 job.log; return 1; }; }
 
 example() {
-    enter example && submit $problem && ended COMPLETED && is_optimal model/model.json &&
+    enter example && submit && ended COMPLETED && is_optimal model/model.json &&
         said job.log "3 ranks have met through PMIx; rank 0 listens at tcp://198.51.100.11:" &&
         said model/model.json n1/0 n2/1 n3/2
 }
@@ -61,7 +61,7 @@ plain() {
     enter plain && ! timeout 120 srun -N 3 p2popt node --data sample:heart 2>log &&
         is "$(grep -c 'srun has started this rank without PMIx' log)" 3 "errors" &&
         P2POPT_MEET=n1:5600 P2POPT_SECRET=0123456789abcdef timeout 180 srun -N 3 p2popt node 'site-{rank}.csv' \
-            --label outcome $problem && is_optimal model/model.json
+            --label outcome && is_optimal model/model.json
 }
 check "plain srun needs a meeting address, and works with one" plain
 

@@ -26,7 +26,7 @@ starts() { for host in n1 n2 n3; do wait_for 60 ssh $host true || { cat $host.lo
 check "the servers start" starts
 
 loop() {
-    enter loop && ln -sfn loop ../here && from_manual ssh-loop | sed "s/--label outcome/& $problem/" >script &&
+    enter loop && ln -sfn loop ../here && from_manual ssh-loop >script &&
         timeout 180 sh script && is_optimal model/model.json && said model/model.json n1/0 n2/1 n3/2
 }
 check "the loop starts three ranks" loop
