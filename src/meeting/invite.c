@@ -62,7 +62,7 @@ settle(void *user, int again, const char **offer)
 {
     invitation *self = user;
     const p2p_meeting *m = &self->meeting;
-    p2p_status st = again ? P2P_OK : make_draft(self);
+    p2p_status st = again && self->preview != NULL ? P2P_OK : make_draft(self);
 
     if (st == P2P_OK && m->agree != NULL && (self->offer == NULL || strcmp(self->offer, self->draft) != 0))
         st = P2PI_CALLBACK(m->agree(m->user, self->preview, self->rank, again));

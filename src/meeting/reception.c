@@ -399,8 +399,11 @@ p2pi_reception_run(const p2pi_reception *c)
     const size_t guests = c->nodes - c->first;
     reception self = { .config = c,
                        .meeting = c->meeting,
-                       .list = { c->meeting, c->cards, c->first, c->nodes,
-                                 c->shares_secret ? c->ticket.secret : NULL },
+                       .list = { .meeting = c->meeting,
+                                 .cards = c->cards,
+                                 .first = c->first,
+                                 .nodes = c->nodes,
+                                 .secret = c->shares_secret ? c->ticket.secret : NULL },
                        .swept = p2pi_clock() };
     p2p_status st;
 

@@ -213,16 +213,19 @@ receive(visit *self)
     return st;
 }
 
+/* The program may read a long table. That time is no silence of the inviter. */
 static p2p_status
 consider(visit *self)
 {
     const p2pi_visit *c = self->config;
+    const double began = p2pi_clock();
     p2p_status st;
 
     if (self->offer == NULL || self->knock.stance != P2PI_GUEST_WAITS)
         return P2P_OK;
     st = c->consider(c->user, self->offer, self->rank, self->nodes, self->was_asked);
     self->was_asked = 1;
+    self->heard += p2pi_clock() - began;
     if (st == P2P_ETIMEDOUT)
         return P2P_OK;
     take_stance(self, st == P2P_OK ? P2PI_GUEST_AGREES : P2PI_GUEST_DECLINES);

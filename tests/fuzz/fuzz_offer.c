@@ -1,4 +1,5 @@
 /* The settings that a guest receives. If they are accepted, they name only the file of the guest, and keep CURVE. */
+#include "base/text.h"
 #include "data/origin.h"
 #include "meeting/offer.h"
 
@@ -22,8 +23,11 @@ try(const char *text, const char *own)
 {
     p2p_swarm *swarm;
 
-    if (p2pi_offer_open(&swarm, text, own, NULL, 3) != P2P_OK)
+    if (p2pi_offer_open(&swarm, text, own, NULL, 3) != P2P_OK) {
+        if (!p2pi_text_is_printable(p2p_last_error()))
+            abort();
         return;
+    }
     if (!reads_only(p2p_swarm_get(swarm, "data"), own) || strcmp(p2p_swarm_get(swarm, "security"), "curve") != 0 ||
         p2p_swarm_size(swarm) != 3)
         abort();
