@@ -39,25 +39,31 @@ check "the examples run" runs
 check "the short form ends with a model" said home/patients-model/model.json '"reached": true'
 
 cd home/examples/hospitals || exit 99
-identical() { cmp ulm/model.json bonn/model.json && cmp ulm/model.json hof/model.json; }
+ulm=ulm/patients-model
+identical() { cmp $ulm/model.json bonn/patients-model/model.json && cmp $ulm/model.json hof/patients-model/model.json; }
 check "all sites have the same model" identical
-coefficient() { json coefficients <ulm/model.json | json "$1"; }
-model() { json "$1" <ulm/model.json; }
-measure() { "$P2POPT" predict --model ulm/model.json --json new.csv 2>/dev/null | json "$1"; }
-probability() { sed -n "$(($1 + 1))s/.*,//p" predictions.csv; }
-error() { awk -F, -v term="$1" '$1 == term { print $3 }' ulm/coefficients.csv; }
+coefficient() { json coefficients <$ulm/model.json | json "$1"; }
+model() { json "$1" <$ulm/model.json; }
+measure() { "$P2POPT" predict --model $ulm --json new.csv 2>/dev/null | json "$1"; }
+probability() { "$P2POPT" predict --model $ulm new.csv 2>/dev/null | sed -n "$(($1 + 1))s/.*,//p"; }
+error() { awk -F, -v term="$1" '$1 == term { print $3 }' $ulm/coefficients.csv; }
 agrees() {
     while read -r kind name expected; do
         echo "$kind $name $expected $($kind "$name")"
-    done <reference.txt | awk 'NF != 4 || ($3 - $4) ^ 2 > 1e-12 { print; wrong = 1 } END { exit wrong || NR == 0 }'
+    done <reference.txt | awk 'NF != 4 || ($3 - $4) ^ 2 > 1e-16 * $3 ^ 2 { print; wrong = 1 } END { exit wrong || NR == 0 }'
 }
-check "coefficients, standard errors, probabilities, accuracy and AUC agree with statsmodels to 1e-6" agrees
+check "coefficients, standard errors, probabilities, accuracy and AUC agree with statsmodels to 1e-8" agrees
 described() {
     is "$(model sites | json rows | xargs)" "300 220 140" rows && is "$(model classes)" '["healthy","ill"]' classes &&
         is "$(model reached) $(model failed_sites) $(model f_is_estimate)" "true [] false" run &&
         is "$(model warnings)" "[]" warnings
 }
 check "the model names its sites and classes" described
+shows_the_table() {
+    sed -n '/^```text/,/^\.\.\./p' "$readme" | sed '1d; $d' >shown && [ -s shown ] && ! grep -vxFf "$work/output" shown &&
+        said hof/log "the run is masked"
+}
+check "the run is masked, and ends with the table of the README" shows_the_table
 cd "$work" || exit 99
 
 learns() { is "$(grep -c 'accuracy 0\.9[0-9]* on the whole plane' output)" 2 "nodes above 0.9"; }

@@ -373,7 +373,7 @@ static int
 equivocate(message *l)
 {
     if (l->from == 0 && l->to == 2 && l->packet->len > P2PI_HEADER_BYTES)
-        l->packet->bytes[l->packet->len - 3] ^= 1;
+        l->packet->bytes[l->packet->len - 7] ^= 1; /* a number of the last column */
     return 1;
 }
 
