@@ -71,9 +71,9 @@ def main(tool: str, rows: int = 10**6) -> None:
         model = json.loads((work / "0/model.json").read_text())
     np.testing.assert_allclose([term["standard_error"] for term in model["statistics"]["terms"]], errors, rtol=1e-8)
     size, table = f"{rows} x {COLUMNS}", rows // SITES * (COLUMNS + 1) * 8
-    print(f"row\tregression\tCPU of {SITES} sites, against statsmodels\t{size}\t{seconds:.3g}\ts\t{yardstick:.3g}")
-    print(f"row\tregression\tpeak of a node, against its table\t{size}\t{peak / 1e6:.3g}\tMB\t{table / 1e6:.3g}")
-    print(f"row\tregression\trounds\t{size}\t{model['rounds']}\t\t0")
+    print(f"row\tregression\tCPU of {SITES} sites, against statsmodels\t{size}\t{seconds:.3g}\ts\t{yardstick:.3g}\t0")
+    print(f"row\tregression\tpeak of a node, against its table\t{size}\t{peak / 1e6:.3g}\tMB\t{table / 1e6:.3g}\t0")
+    print(f"row\tregression\trounds\t{size}\t{model['rounds']}\trounds\t0\t0")
 
 
 if __name__ == "__main__":
