@@ -223,11 +223,10 @@ START_TEST(separable_data_have_no_minimum)
     p2p_objective *f;
     double x = 0;
 
-    /* The gradient falls below any bound on the way to infinity: an end is found, at a value near 0. */
     ck_ok(p2p_data_from_dense(&data, 4, 1, a, labels));
     ck_ok(p2p_problem_new(&problem, "logistic:lambda=0", data, P2P_F64, 0, 1, 1));
     ck_ok(p2p_objective_from_problems(&f, &problem, 1));
-    ck_assert_double_lt(solve(f, NULL, &x).value, 1e-8);
+    ck_fails(p2p_objective_solve(f, NULL, &x, NULL), P2P_EDIVERGED, "separation: column \"x1\"");
     p2p_problem_destroy(&problem);
     p2p_objective_destroy(&f);
     p2p_data_destroy(&data);
