@@ -129,7 +129,8 @@ start(void *instance, p2p_context *m)
     if (!p2pi_fitter_accepts(m->problem))
         return p2p_fail(
             P2P_ENOTSUP,
-            "method \"newton\": problem \"%s\": expected least-squares, ridge, logistic, poisson, cox, or "
+            "method \"newton\" needs the Hessian of a regression: problem \"%s\": "
+            "expected least-squares, ridge, logistic, poisson, cox, or "
             "softmax with a penalty, with dtype f64 and at most %d parameters; use newton-tracking or cold",
             p2p_problem_spec(m->problem), P2PI_FITTER_DIM_MAX);
     if ((st = p2pi_need_all_samples(m)) != P2P_OK ||
