@@ -11,6 +11,7 @@
 #include <math.h>
 #include <p2popt/units.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -34,7 +35,7 @@ typedef struct {
     char *cards;                /* their text, after all have agreed */
     double swept;
     unsigned refusals;
-    int is_flooded, has_trouble;
+    int is_flooded, has_trouble, has_failed;
 } reception;
 
 /* ---- replies */
@@ -75,7 +76,9 @@ answer(reception *self, size_t rank)
     const p2pi_place *place = &self->list.places[rank];
     p2pi_reply reply = { .kind = P2PI_REPLY_WAIT, .rank = rank, .nodes = self->list.nodes };
 
-    if (self->cards != NULL && place->knock.stance != P2PI_GUEST_HAS_CARDS) {
+    if (self->has_failed) {
+        reply = (p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = P2PI_REFUSED_ENDED };
+    } else if (self->cards != NULL && place->knock.stance != P2PI_GUEST_HAS_CARDS) {
         reply.kind = P2PI_REPLY_CARDS;
         reply.text = p2pi_span_of(self->cards);
     } else if (place->is_approved && !has_offer(self, place)) {
@@ -142,8 +145,10 @@ take_stance(reception *self, size_t rank, int was_ready)
     const p2p_node_label label = p2pi_guest_list_label(&self->list, rank);
 
     if (self->cards == NULL && (stance == P2PI_GUEST_DECLINES || stance == P2PI_GUEST_LEAVES)) {
-        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s %s", label.s,
-                         stance == P2PI_GUEST_DECLINES ? "has not accepted the settings" : "has left");
+        if (!self->has_failed)
+            p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s %s", label.s,
+                             stance == P2PI_GUEST_DECLINES ? "has not accepted the settings" : "has left");
+        send_refusal(self, &self->list.places[rank].caller, P2PI_REFUSED_USED);
         p2pi_guest_list_remove(&self->list, rank, P2PI_REFUSED_USED);
         return;
     }
@@ -182,6 +187,8 @@ take(reception *self, const p2pi_delivery *delivery)
         take_stance(self, rank, was_ready);
     } else if (st == P2P_OK ? knock.stance <= P2PI_GUEST_AGREES : self->cards == NULL) {
         refuse(self, delivery, refusal);
+    } else if (st == P2P_OK) {
+        send_refusal(self, &delivery->from, refusal); /* it acknowledges a farewell */
     }
     sodium_memzero(&knock, sizeof knock);
 }
@@ -385,12 +392,20 @@ await_receipts(reception *self)
             receive(self);
 }
 
+/* ZeroMQ drops unread messages with their connection, so the door stays open until the guests have left. */
 static void
-dismiss_guests(reception *self)
+dismiss_guests(reception *self, p2p_status status)
 {
+    const double until = p2pi_clock() + P2PI_MEETING_SILENCE;
+    char error[1024];
+
+    snprintf(error, sizeof error, "%s", p2p_last_error());
+    self->has_failed = 1;
+    answer_all(self);
     for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
-        if (self->list.places[rank].serial != 0)
-            send_refusal(self, &self->list.places[rank].caller, P2PI_REFUSED_ENDED);
+        while (self->list.places[rank].serial != 0 && !self->list.places[rank].is_absent && p2pi_clock() < until)
+            receive(self);
+    p2p_fail(status, "%s", error);
 }
 
 p2p_status
@@ -413,7 +428,7 @@ p2pi_reception_run(const p2pi_reception *c)
         if ((st = gather(&self)) == P2P_OK)
             await_receipts(&self);
         else
-            dismiss_guests(&self);
+            dismiss_guests(&self, st);
     }
     p2pi_door_close(&self.door);
     p2pi_guest_list_close(&self.list);

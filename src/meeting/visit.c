@@ -303,16 +303,21 @@ check_inviter(visit *self)
 
 /* ---- the whole visit */
 
-/* The node of the guest should not find the door at the port of the inviter. */
+/*
+ * A refusal acknowledges that the guest leaves. After the cards, the guest waits until the door closes, so that its node
+ * does not find the door at the port of the inviter.
+ */
 static void
-await_closed_door(visit *self)
+say_farewell(visit *self, p2pi_stance stance)
 {
     const double until = p2pi_clock() + FAREWELL;
+    uint8_t kind;
 
-    take_stance(self, P2PI_GUEST_HAS_CARDS);
+    take_stance(self, stance);
     while (self->is_connected && p2pi_clock() < until) {
         await_news(self);
-        p2pi_zmq_skip(self->dealer);
+        if (zmq_recv(self->dealer, &kind, 1, ZMQ_DONTWAIT) > 0 && kind == P2PI_REPLY_REFUSAL)
+            return;
     }
 }
 
@@ -328,9 +333,9 @@ await_cards(visit *self)
     } while ((st = check_inviter(self)) == P2P_OK && (st = p2pi_meeting_wait(self->meeting)) == P2P_OK &&
              (st = consider(self)) == P2P_OK);
     if (st == P2P_OK)
-        await_closed_door(self);
-    else if (self->heard > 0 && self->knock.stance != P2PI_GUEST_DECLINES)
-        take_stance(self, P2PI_GUEST_LEAVES);
+        say_farewell(self, P2PI_GUEST_HAS_CARDS);
+    else if (self->heard > 0)
+        say_farewell(self, self->knock.stance == P2PI_GUEST_DECLINES ? P2PI_GUEST_DECLINES : P2PI_GUEST_LEAVES);
     return st;
 }
 
