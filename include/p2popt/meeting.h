@@ -54,6 +54,12 @@ typedef struct {
      */
     p2p_status (*choose)(void *user, p2p_swarm *swarm);
 
+    /* only for a new generation of a swarm */
+    const p2p_swarm *previous; /* the description of this site so far. `name` and `host` are then not used */
+    int (*is_running)(
+        void *user);          /* returns 1 while the node of this site runs that description. NULL: it does not */
+    void (*stop)(void *user); /* all sites have agreed: ask this node to stop, as by p2p_node_stop */
+
     /* result */
     int listen_fd; /* the socket of the own endpoint, for p2p_node_config. The caller owns it. 0: the site has none */
 } p2p_meeting;
@@ -63,8 +69,12 @@ typedef struct {
  *
  * A wrong ticket or a lost guest does not end the invitation. It lasts at most for the key connect-timeout.
  *
+ * With meeting->previous, node 0 of that swarm invites to its next generation. The old members keep their ranks, and
+ * call p2p_swarm_follow. They all must agree, or the result is P2P_EREFUSED. The earlier run then stops. While it
+ * lasts, a meeting without a relay has the port of the node plus 100.
+ *
  * @param out      the description with all nodes. The caller destroys it.
- * @param settings its nodes keep their ranks. This site is appended, unless it is one of them. The guests follow.
+ * @param settings its nodes are ignored. This site is node 0, and the guests get the next ranks.
  *                 With the key data, each site has its own table, and the key shard must be own.
  * @param guests   1 to 999.
  * @return P2P_OK; P2P_EINVAL, P2P_EPARSE: an argument or the description is invalid; P2P_ENOTSUP: a key names a file
@@ -81,6 +91,17 @@ P2P_API p2p_status p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, 
  *         P2P_ENOMEM; the failure of a callback.
  */
 P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting);
+
+/**
+ * Wait for an invitation of node 0 to the next generation of meeting->previous, and then until that is complete. The key
+ * of this site replaces a ticket. `agree` gets the description with all nodes. `relay` is needed only if the inviter has
+ * given it, and no member has it as its endpoint.
+ *
+ * @param out the description. It has the old members unchanged, and the data of meeting->previous. Start its node from
+ *            the last model, by p2p_node_config.start. The caller destroys it.
+ * @return as p2p_swarm_join; P2P_ETIMEDOUT: no invitation has come within connect-timeout after the earlier run.
+ */
+P2P_API p2p_status p2p_swarm_follow(p2p_swarm **out, p2p_meeting *meeting);
 
 typedef struct {
     char s[32];

@@ -1,14 +1,18 @@
 /* p2p_swarm_invite: a reception whose offer is a swarm description. */
 #include "base/fail.h"
 #include "base/host.h"
+#include "meeting/generation.h"
 #include "meeting/offer.h"
 #include "meeting/own_card.h"
 #include "meeting/reception.h"
 #include "swarm/description.h"
+#include "transport/endpoint.h"
+#include "transport/listener.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { DAY = 86400, LIFETIME_MAX = 365 * DAY };
 
@@ -16,11 +20,11 @@ typedef struct {
     p2p_meeting meeting;
     p2pi_reception reception;
     p2p_swarm *settings;
-    const char *data; /* NULL: none */
-    size_t rank;
-    char *offer;        /* to which this site has agreed */
-    char *draft;        /* about which it is asked */
-    p2p_swarm *preview; /* of the draft */
+    const char *data;    /* NULL: none */
+    int has_second_port; /* listen_fd serves only the meeting */
+    char *offer;         /* to which this site has agreed */
+    char *draft;         /* about which it is asked */
+    p2p_swarm *preview;  /* of the draft */
 } invitation;
 
 /* ---- the offer */
@@ -65,7 +69,7 @@ settle(void *user, int again, const char **offer)
     p2p_status st = again && self->preview != NULL ? P2P_OK : make_draft(self);
 
     if (st == P2P_OK && m->agree != NULL && (self->offer == NULL || strcmp(self->offer, self->draft) != 0))
-        st = P2PI_CALLBACK(m->agree(m->user, self->preview, self->rank, again));
+        st = P2PI_CALLBACK(m->agree(m->user, self->preview, 0, again));
     if (st != P2P_OK)
         return st;
     free(self->offer);
@@ -109,32 +113,65 @@ take_settings(invitation *self, const p2p_swarm *settings)
     return P2P_OK;
 }
 
-/* A site that is a member already keeps its card. Its new port serves only the meeting. */
 static p2p_status
-take_place(invitation *self, const p2p_swarm *settings, size_t guests)
+open_first(invitation *self)
 {
     p2p_meeting *m = &self->meeting;
     p2pi_reception *r = &self->reception;
     char *address = r->ticket.address;
-    p2p_card own;
+    p2p_card *own = &r->cards[0];
     p2p_status st;
 
     snprintf(address, sizeof r->ticket.address, "relay://%s", m->relay != NULL ? m->relay : "");
     if (m->relay != NULL && !p2pi_ticket_is_address(address))
         return p2p_fail(P2P_EINVAL, "relay \"%.80s\": expected HOST:PORT", m->relay);
-    if ((st = p2pi_own_card(&own, m, m->relay != NULL ? address : NULL)) != P2P_OK)
+    if ((st = p2pi_own_card(own, m, m->relay != NULL ? address : NULL)) != P2P_OK)
         return st;
     if (m->relay == NULL)
-        strcpy(address, own.endpoint);
-    strcpy(r->ticket.key, own.public_key);
-    if ((r->cards = calloc(settings->count + 1 + guests, sizeof *r->cards)) == NULL)
-        return p2pi_fail_memory("meeting", guests * sizeof *r->cards);
-    for (r->first = 0; r->first < settings->count; r->first++)
-        p2pi_swarm_card(settings, r->first, &r->cards[r->first]);
-    if (p2p_swarm_rank_of(settings, own.public_key, &self->rank) != P2P_OK)
-        r->cards[self->rank = r->first++] = own;
-    r->nodes = r->first + guests;
+        strcpy(address, own->endpoint);
+    strcpy(r->ticket.key, own->public_key);
     return P2P_OK;
+}
+
+/* The members keep their cards. */
+static p2p_status
+open_next(invitation *self)
+{
+    p2p_meeting *m = &self->meeting;
+    p2pi_reception *r = &self->reception;
+    const int is_running = p2pi_generation_is_running(m);
+    char listen[sizeof r->ticket.address + 8];
+    size_t rank;
+    p2p_status st = p2pi_generation_rank(m, &rank);
+
+    if (st == P2P_OK && rank > 0)
+        return p2p_fail(P2P_EINVAL, "this site is %s, but only %s invites: expected p2popt join --into",
+                        p2p_swarm_label(m->previous, rank).s, p2p_swarm_label(m->previous, 0).s);
+    if (st != P2P_OK || (st = p2pi_generation_address(m, is_running, &r->ticket)) != P2P_OK ||
+        (st = p2p_swarm_set(self->settings, "previous", p2pi_generation_link(m->previous).s)) != P2P_OK)
+        return st;
+    for (rank = 0; rank < r->first; rank++)
+        p2pi_swarm_card(m->previous, rank, &r->cards[rank]);
+    if (p2pi_endpoint_is_relay(r->ticket.address))
+        return P2P_OK;
+    snprintf(listen, sizeof listen, "%s", m->listen != NULL ? m->listen : r->cards[0].endpoint);
+    if (!p2pi_ticket_is_address(listen))
+        return p2p_fail(P2P_EINVAL, "listen \"%.80s\": expected tcp://ADDRESS:PORT", listen);
+    if ((self->has_second_port = is_running))
+        p2pi_generation_second_port(listen, sizeof listen);
+    return p2pi_listener_bind(&m->listen_fd, listen, 1);
+}
+
+static p2p_status
+take_place(invitation *self, size_t guests)
+{
+    p2pi_reception *r = &self->reception;
+
+    r->first = self->meeting.previous != NULL ? p2p_swarm_size(self->meeting.previous) : 1;
+    r->nodes = r->first + guests;
+    if ((r->cards = calloc(r->nodes, sizeof *r->cards)) == NULL)
+        return p2pi_fail_memory("meeting", r->nodes * sizeof *r->cards);
+    return self->meeting.previous != NULL ? open_next(self) : open_first(self);
 }
 
 p2p_status
@@ -150,10 +187,14 @@ p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_
         return p2pi_fail_null(__func__);
     if ((st = p2pi_meeting_read(&self.meeting, meeting)) != P2P_OK)
         return st;
-    if ((st = check_arguments(&self.meeting, settings->count, guests)) == P2P_OK &&
-        (st = take_settings(&self, settings)) == P2P_OK && (st = take_place(&self, settings, guests)) == P2P_OK &&
+    if ((st = check_arguments(&self.meeting, p2p_swarm_size(self.meeting.previous), guests)) == P2P_OK &&
+        (st = take_settings(&self, settings)) == P2P_OK && (st = take_place(&self, guests)) == P2P_OK &&
         (st = p2pi_reception_run(&self.reception)) == P2P_OK)
         st = p2pi_offer_open(out, self.offer, self.data, self.reception.cards, self.reception.nodes);
+    if (self.has_second_port && self.meeting.listen_fd > 0) {
+        close(self.meeting.listen_fd);
+        self.meeting.listen_fd = 0;
+    }
     p2p_swarm_destroy(&self.settings);
     p2p_swarm_destroy(&self.preview);
     free(self.offer);

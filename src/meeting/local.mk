@@ -1,6 +1,8 @@
 libcore_la_SOURCES += \
 	%D%/base32.c %D%/base32.h \
 	%D%/door.c %D%/door.h \
+	%D%/follow.c \
+	%D%/generation.c %D%/generation.h \
 	%D%/guest_list.c %D%/guest_list.h \
 	%D%/invite.c \
 	%D%/join.c \
@@ -8,6 +10,7 @@ libcore_la_SOURCES += \
 	%D%/meeting_log.c %D%/meeting_log.h \
 	%D%/meeting_message.c %D%/meeting_message.h \
 	%D%/offer.c %D%/offer.h \
+	%D%/old_members.c %D%/old_members.h \
 	%D%/own_card.c %D%/own_card.h \
 	%D%/reception.c %D%/reception.h \
 	%D%/secret_meeting.c %D%/secret_meeting.h \

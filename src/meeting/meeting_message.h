@@ -59,6 +59,7 @@ typedef enum {
     P2PI_REFUSED_NODES,
     P2PI_REFUSED_RANK,
     P2PI_REFUSED_ENDED,
+    P2PI_REFUSED_GENERATION,
     P2PI_REFUSALS
 } p2pi_refusal;
 

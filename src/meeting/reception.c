@@ -6,6 +6,7 @@
 #include "meeting/guest_list.h"
 #include "meeting/meeting_code.h"
 #include "meeting/meeting_log.h"
+#include "meeting/old_members.h"
 #include "transport/host_name.h"
 
 #include <math.h>
@@ -28,6 +29,7 @@ typedef struct {
     const p2p_meeting *meeting;
     p2pi_door *door;
     p2pi_guest_list list;
+    p2pi_old_members *members;
     const char *offer; /* NULL: none yet */
     uint8_t digest[P2PI_OFFER_DIGEST];
     uint64_t asked;             /* serial of the guest about which the program was asked last */
@@ -60,13 +62,19 @@ is_ready(const reception *self, size_t rank)
     return is_approved(place) && has_offer(self, place) && place->knock.stance == P2PI_GUEST_AGREES;
 }
 
+static int
+lacks(const reception *self, size_t rank)
+{
+    return rank < self->list.first ? p2pi_old_members_lack(self->members, rank) : !is_ready(self, rank);
+}
+
 static size_t
 count_ready(const reception *self)
 {
-    size_t ready = self->list.first;
+    size_t ready = 0;
 
-    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
-        ready += (size_t)is_ready(self, rank);
+    for (size_t rank = 0; rank < self->list.nodes; rank++)
+        ready += (size_t)!lacks(self, rank);
     return ready;
 }
 
@@ -178,6 +186,10 @@ take(reception *self, const p2pi_delivery *delivery)
     p2pi_refusal refusal = st == P2P_ENOTSUP ? P2PI_REFUSED_VERSION : P2PI_REFUSED_CARD;
     size_t rank = 0;
 
+    if (st == P2P_OK && p2pi_old_members_take(self->members, delivery, &knock)) {
+        sodium_memzero(&knock, sizeof knock);
+        return;
+    }
     if (st == P2P_OK && strcmp(knock.card.public_key, delivery->key) == 0)
         refusal = p2pi_guest_list_admit(&self->list, &knock, p2pi_clock(), &rank);
     if (refusal == P2PI_ADMITTED) {
@@ -209,12 +221,13 @@ receive(reception *self)
 static int
 belongs_to_guest(const void *user, int fd)
 {
-    const p2pi_guest_list *list = user;
+    const reception *self = user;
+    const p2pi_guest_list *list = &self->list;
 
     for (size_t rank = list->first; rank < list->nodes; rank++)
         if (list->places[rank].serial != 0 && list->places[rank].caller.fd == fd)
             return 1;
-    return 0;
+    return p2pi_old_members_own(self->members, fd);
 }
 
 /* A guest whose handshake is interrupted connects again. */
@@ -228,7 +241,7 @@ watch_door(reception *self)
         return;
     self->swept = p2pi_clock();
     self->refusals = 0;
-    self->is_flooded = p2pi_door_sweep(self->door, belongs_to_guest, &self->list) > FLOOD + self->list.nodes;
+    self->is_flooded = p2pi_door_sweep(self->door, belongs_to_guest, self) > FLOOD + self->list.nodes;
     if (self->is_flooded && !was_flooded)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING,
                          "strangers flood %s: their connections are closed, and the invitation goes on",
@@ -329,6 +342,25 @@ settle(reception *self)
     return P2P_OK;
 }
 
+/* All guests have agreed. The old members of a new generation are next. */
+static p2p_status
+release_cards(reception *self)
+{
+    char *cards = p2pi_cards_format(self->list.cards, self->list.nodes);
+    int is_done;
+    p2p_status st;
+
+    if (cards == NULL)
+        return p2pi_fail_memory("meeting", self->list.nodes * P2PI_CARD_TEXT);
+    if ((st = p2pi_old_members_advance(self->members, self->offer, cards, &is_done)) != P2P_OK || !is_done) {
+        free(cards);
+        return st;
+    }
+    self->cards = cards;
+    answer_all(self);
+    return P2P_OK;
+}
+
 static p2p_status
 advance(reception *self)
 {
@@ -343,12 +375,10 @@ advance(reception *self)
         return st;
     if (self->settled != self->list.arrivals + 1)
         return settle(self);
-    if (count_ready(self) < self->list.nodes)
-        return P2P_OK;
-    if ((self->cards = p2pi_cards_format(self->list.cards, self->list.nodes)) == NULL)
-        return p2pi_fail_memory("meeting", self->list.nodes * P2PI_CARD_TEXT);
-    answer_all(self);
-    return P2P_OK;
+    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
+        if (!is_ready(self, rank))
+            return P2P_OK;
+    return release_cards(self);
 }
 
 /* ---- the whole meeting */
@@ -358,8 +388,8 @@ fail_late(const reception *self)
 {
     char missing[128] = "";
 
-    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
-        if (!is_ready(self, rank))
+    for (size_t rank = 0; rank < self->list.nodes; rank++)
+        if (lacks(self, rank))
             p2pi_text_append(missing, sizeof missing, "%s%zu", missing[0] != '\0' ? ", " : "", rank);
     return p2p_fail(P2P_ETIMEDOUT, "%s: only %zu of %zu nodes are ready after %s, not node %s: raise connect-timeout",
                     self->config->ticket.address, count_ready(self), self->list.nodes,
@@ -390,6 +420,8 @@ await_receipts(reception *self)
     for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
         while (self->list.places[rank].knock.stance == P2PI_GUEST_AGREES && p2pi_clock() < until)
             receive(self);
+    while (p2pi_old_members_await_receipt(self->members) && p2pi_clock() < until)
+        receive(self);
 }
 
 /* ZeroMQ drops unread messages with their connection, so the door stays open until the guests have left. */
@@ -401,17 +433,20 @@ dismiss_guests(reception *self, p2p_status status)
 
     snprintf(error, sizeof error, "%s", p2p_last_error());
     self->has_failed = 1;
+    p2pi_old_members_dismiss(self->members);
     answer_all(self);
     for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
         while (self->list.places[rank].serial != 0 && !self->list.places[rank].is_absent && p2pi_clock() < until)
             receive(self);
+    while (p2pi_old_members_await_receipt(self->members) && p2pi_clock() < until)
+        receive(self);
     p2p_fail(status, "%s", error);
 }
 
 p2p_status
 p2pi_reception_run(const p2pi_reception *c)
 {
-    const size_t guests = c->nodes - c->first;
+    const size_t callers = c->nodes - 1;
     reception self = { .config = c,
                        .meeting = c->meeting,
                        .list = { .meeting = c->meeting,
@@ -423,14 +458,16 @@ p2pi_reception_run(const p2pi_reception *c)
     p2p_status st;
 
     if ((st = p2pi_guest_list_open(&self.list)) == P2P_OK &&
-        (st = p2pi_door_open(&self.door, c->meeting->identity, c->ticket.address, c->meeting->listen_fd, guests,
-                             guests + P2PI_SPARE_TICKETS)) == P2P_OK) {
+        (st = p2pi_door_open(&self.door, c->meeting->identity, c->ticket.address, c->meeting->listen_fd, callers,
+                             callers + P2PI_SPARE_TICKETS)) == P2P_OK &&
+        (st = p2pi_old_members_open(&self.members, c->meeting, self.door, c->nodes)) == P2P_OK) {
         if ((st = gather(&self)) == P2P_OK)
             await_receipts(&self);
         else
             dismiss_guests(&self, st);
     }
     p2pi_door_close(&self.door);
+    p2pi_old_members_close(&self.members);
     p2pi_guest_list_close(&self.list);
     free(self.cards);
     return st;

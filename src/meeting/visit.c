@@ -125,7 +125,7 @@ take_offer(visit *self, const p2pi_reply *reply)
     p2pi_offer_digest(reply->text, reply->nodes, digest);
     if (memcmp(digest, self->knock.offer, sizeof digest) == 0)
         return P2P_OK;
-    if (self->offer != NULL)
+    if (self->offer != NULL && self->config->was_heard == NULL)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "the inviter has changed the settings");
     free(self->offer);
     if ((self->offer = strndup(reply->text.at, reply->text.len)) == NULL)
@@ -261,7 +261,10 @@ check_first_contact(const visit *self, double now)
 
     if (p2pi_tunnel_trouble(self->tunnel, trouble, sizeof trouble))
         return p2p_fail(P2P_EIO, "%s", trouble);
-    if (now - self->began < FIRST_REPLY || (self->is_connected && now - self->began < PATIENCE))
+    if (self->config->was_heard != NULL && now - self->began > self->config->seconds && !self->is_connected)
+        return p2p_fail(P2P_ETIMEDOUT, "no inviter answers at %s", self->address);
+    if ((self->config->was_heard != NULL && !self->is_connected) || now - self->began < FIRST_REPLY ||
+        (self->is_connected && now - self->began < PATIENCE))
         return P2P_OK;
     if (self->failing_since > 0)
         return p2p_fail(P2P_EREFUSED,
@@ -353,6 +356,8 @@ p2pi_visit_run(const p2pi_visit *c, p2p_card **cards)
     if ((st = connect_to_door(&self)) == P2P_OK)
         st = await_cards(&self);
     disconnect(&self);
+    if (c->was_heard != NULL)
+        *c->was_heard = self.heard > 0;
     sodium_memzero(&self.knock, sizeof self.knock);
     free(self.offer);
     *cards = st == P2P_OK ? self.cards : NULL;

@@ -15,6 +15,8 @@ typedef struct {
     /** Does the guest agree? After P2P_ETIMEDOUT, it is called with again = 1. */
     p2p_status (*consider)(void *user, const char *offer, size_t rank, size_t nodes, int again);
     void *user;
+    int *
+        was_heard; /* for an old member, who waits only `seconds` for the first reply: set to 1 after it. Else NULL */
 } p2pi_visit;
 
 /**
