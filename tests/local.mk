@@ -82,6 +82,7 @@ once = \
 	%D%/swarm/own_data.sh \
 	%D%/swarm/admit.sh \
 	%D%/swarm/names.sh \
+	%D%/swarm/generations.sh \
 	%D%/swarm/start.sh \
 	%D%/swarm/digits.sh \
 	%D%/swarm/three_sites.sh \

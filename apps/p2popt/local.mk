@@ -20,6 +20,8 @@ p2popt_SOURCES = \
 	%D%/meet/join_command.c \
 	%D%/meet/offer_review.c %D%/meet/offer_review.h \
 	%D%/meet/site_folder.c %D%/meet/site_folder.h \
+	%D%/meet/site_follower.c %D%/meet/site_follower.h \
+	%D%/meet/site_generation.c %D%/meet/site_generation.h \
 	%D%/meet/site_meeting.c %D%/meet/site_meeting.h \
 	%D%/operate/admit_command.c \
 	%D%/operate/control_socket.c %D%/operate/control_socket.h \

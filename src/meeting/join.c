@@ -59,6 +59,22 @@ check_ticket(const guest *self)
     return self->meeting.data != NULL ? p2pi_offer_check_table(self->meeting.data) : P2P_OK;
 }
 
+/* An old member on the same machine has a port that looks free, because its node has ended. */
+static p2p_status
+visit_with_free_port(guest *self, p2pi_visit *visit, p2p_card **cards)
+{
+    p2pi_refusal refusal;
+    p2p_status st;
+
+    visit->refusal = &refusal;
+    do {
+        refusal = P2PI_ADMITTED;
+        st = p2pi_visit_run(visit, cards);
+    } while (refusal == P2PI_REFUSED_DUPLICATE && p2pi_own_card_move(&visit->card, &self->meeting));
+    visit->refusal = NULL;
+    return st;
+}
+
 static p2p_status
 visit_inviter(guest *self, p2p_swarm **out)
 {
@@ -71,7 +87,7 @@ visit_inviter(guest *self, p2p_swarm **out)
         return st;
     p2pi_meeting_log(&self->meeting, P2PI_MEETING_NOTICE, "pair code %s: the inviter must see this code to approve",
                      p2pi_pair_code(ticket->key, visit.card.public_key, ticket->secret).s);
-    if ((st = p2pi_visit_run(&visit, &cards)) == P2P_OK)
+    if ((st = visit_with_free_port(self, &visit, &cards)) == P2P_OK)
         st = p2pi_offer_open(out, self->offer, self->meeting.data, cards, self->nodes);
     free(cards);
     if (st == P2P_OK && p2p_swarm_rank_of(*out, ticket->key, &(size_t){ 0 }) != P2P_OK)

@@ -27,8 +27,7 @@ struct p2pi_old_members {
     char *proposal;      /* NULL: none yet */
     uint8_t digest[P2PI_OFFER_DIGEST];
     char *cards; /* NULL until they may leave */
-    int has_asked_own_node;
-    int has_failed;
+    int are_expected, has_asked_own_node, has_failed;
     member of[]; /* by rank. Entry 0 is not used */
 };
 
@@ -43,8 +42,18 @@ p2pi_old_members_open(p2pi_old_members **out, const p2p_meeting *meeting, p2pi_d
         return p2pi_fail_memory("meeting", count * sizeof *self->of);
     *self = (p2pi_old_members){ .meeting = meeting, .door = door, .count = count, .nodes = nodes };
     for (size_t rank = 1; rank < count && st == P2P_OK; rank++)
-        if ((st = p2pi_generation_secret(meeting, rank, self->of[rank].secret)) == P2P_OK)
-            st = p2pi_door_expect(door, self->of[rank].secret);
+        st = p2pi_generation_secret(meeting, rank, self->of[rank].secret);
+    return st;
+}
+
+p2p_status
+p2pi_old_members_expect(p2pi_old_members *self)
+{
+    p2p_status st = P2P_OK;
+
+    for (size_t rank = 1; rank < self->count && !self->are_expected && st == P2P_OK; rank++)
+        st = p2pi_door_expect(self->door, self->of[rank].secret);
+    self->are_expected = 1;
     return st;
 }
 
@@ -80,13 +89,14 @@ agrees(const p2pi_old_members *self, const member *m)
     return has_proposal(self, m) && m->stance == P2PI_GUEST_AGREES && p2pi_clock() - m->heard < P2PI_MEETING_SILENCE;
 }
 
+/* A refusal also acknowledges that a member leaves. */
 static void
 answer(p2pi_old_members *self, size_t rank)
 {
     const member *m = &self->of[rank];
     p2pi_reply reply = { .kind = P2PI_REPLY_WAIT, .rank = rank, .nodes = self->nodes };
 
-    if (self->has_failed) {
+    if (self->has_failed || m->stance == P2PI_GUEST_DECLINES || m->stance == P2PI_GUEST_LEAVES) {
         reply = (p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = P2PI_REFUSED_ENDED };
     } else if (self->proposal != NULL && !has_proposal(self, m)) {
         reply.kind = P2PI_REPLY_OFFER;

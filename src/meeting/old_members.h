@@ -16,10 +16,16 @@ typedef struct p2pi_old_members p2pi_old_members;
  * The members are the nodes of meeting->previous after node 0. If that is NULL, there are none.
  *
  * @param nodes of the new generation.
- * @return P2P_OK; P2P_EINVAL; P2P_ENOMEM; errors of p2pi_door_expect. Close them also after an error.
+ * @return P2P_OK; P2P_EINVAL; P2P_ENOMEM. Close them also after an error.
  */
 p2p_status p2pi_old_members_open(p2pi_old_members **out, const p2p_meeting *meeting, p2pi_door *door, size_t nodes);
 void p2pi_old_members_close(p2pi_old_members **self);
+
+/**
+ * Wait for them at the relay, unless that has begun. A ticket must come first: the door tests the relay with its first
+ * connection, which a member could take at once. Errors: as p2pi_door_expect.
+ */
+p2p_status p2pi_old_members_expect(p2pi_old_members *self);
 
 /** Returns 1 if the knock is from a member, and then answers it. */
 int p2pi_old_members_take(p2pi_old_members *self, const p2pi_delivery *delivery, const p2pi_knock *knock);

@@ -145,3 +145,20 @@ p2pi_own_card(p2p_card *out, p2p_meeting *meeting, const char *address)
         return P2P_OK;
     return p2pi_card_make(out, NULL, endpoint, meeting->identity);
 }
+
+int
+p2pi_own_card_move(p2p_card *card, p2p_meeting *m)
+{
+    char endpoint[ENDPOINT_SIZE], *colon = strrchr(card->endpoint, ':');
+    const unsigned port = m->listen_fd > 0 ? p2pi_listener_port(m->listen_fd) : 0;
+    int fd;
+
+    if (port < FIRST_PORT || port >= FIRST_PORT + PORTS || m->listen != NULL ||
+        (m->host != NULL && complete(m->host, endpoint)) || p2pi_listener_bind(&fd, card->endpoint, PORTS) != P2P_OK)
+        return 0;
+    close(m->listen_fd);
+    m->listen_fd = fd;
+    snprintf(colon, sizeof card->endpoint - (size_t)(colon - card->endpoint), ":%u", p2pi_listener_port(fd));
+    p2pi_meeting_log(m, P2PI_MEETING_NOTICE, "a member has that endpoint, so this site takes %s", card->endpoint);
+    return 1;
+}

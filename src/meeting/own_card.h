@@ -17,4 +17,7 @@ p2p_status p2pi_meeting_conclude(p2p_meeting *given, const p2p_meeting *self, p2
  */
 p2p_status p2pi_own_card(p2p_card *out, p2p_meeting *meeting, const char *address);
 
+/** Move the card and meeting->listen_fd to the next free port. Returns 0 if the port is given, or if none is free. */
+int p2pi_own_card_move(p2p_card *card, p2p_meeting *meeting);
+
 #endif

@@ -371,7 +371,8 @@ advance(reception *self)
     p2pi_guest_list_review(&self->list, p2pi_clock());
     watch_door(self);
     approve_guests(self);
-    if ((st = issue_tickets(self)) != P2P_OK || !all_are_approved(self))
+    if ((st = issue_tickets(self)) != P2P_OK || (st = p2pi_old_members_expect(self->members)) != P2P_OK ||
+        !all_are_approved(self))
         return st;
     if (self->settled != self->list.arrivals + 1)
         return settle(self);

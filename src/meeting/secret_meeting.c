@@ -81,7 +81,14 @@ receive_ranks(p2pi_secret_meeting *c, p2p_meeting *meeting, const p2pi_ticket *t
 static p2p_status
 visit_rank_0(p2pi_secret_meeting *c, const p2p_meeting *meeting, const p2pi_ticket *ticket, p2p_card *all)
 {
-    const p2pi_visit visit = { meeting, ticket, *c->card, c->rank, c->nodes, c->seconds, take_note, c };
+    const p2pi_visit visit = { .meeting = meeting,
+                               .ticket = ticket,
+                               .card = *c->card,
+                               .rank = c->rank,
+                               .nodes = c->nodes,
+                               .seconds = c->seconds,
+                               .consider = take_note,
+                               .user = c };
     p2p_card *cards;
     const p2p_status st = p2pi_visit_run(&visit, &cards);
 

@@ -15,8 +15,9 @@ typedef struct {
     /** Does the guest agree? After P2P_ETIMEDOUT, it is called with again = 1. */
     p2p_status (*consider)(void *user, const char *offer, size_t rank, size_t nodes, int again);
     void *user;
-    int *
-        was_heard; /* for an old member, who waits only `seconds` for the first reply: set to 1 after it. Else NULL */
+    /** For an old member, who waits only `seconds` for the first reply: set to 1 if one has come. Otherwise NULL. */
+    int *was_heard;
+    p2pi_refusal *refusal; /* gets the reason if the inviter refuses; may be NULL */
 } p2pi_visit;
 
 /**

@@ -5,7 +5,7 @@
 #include "common/short_form.h"
 #include "common/terminal.h"
 #include "meet/dialogue.h"
-#include "meet/site_meeting.h"
+#include "meet/site_generation.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -20,20 +20,22 @@ typedef struct {
     site_meeting site; /* first, because the callbacks get its address */
     command cmd;
     size_t nodes;
-    int has_table, json;
+    int has_table, json, has_method; /* has_method: --method is given, also as auto */
     short_form table;
     method_choice choice;
+    json_t *keys;                                    /* the keys of the swarm that are given, with their texts */
     char announced[sizeof((p2p_choice *)0)->reason]; /* the last choice that was printed */
 } invite_request;
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "nodes", OPTION_NODES, "N", "number of sites, with this one (required)" },
+    { "nodes", OPTION_NODES, "N", "number of sites, with this one (required; with --into: one more than before)" },
     LABEL_OPTION,
     PROBLEM_KEYS,
     { "relay", OPTION_RELAY, "HOST:PORT", "transit relay, for sites that accept no connections" },
     { "expires", OPTION_EXPIRES, "TIME", "time after which an unused ticket is replaced [1d]" },
-    MEETING_OPTIONS("approve each holder of a ticket without a question, also a thief",
+    MEETING_OPTIONS("invite further sites into the swarm of this folder, and go on from its model",
+                    "approve each holder of a ticket without a question, also a thief",
                     "print one JSON object at the end on standard output, and the tickets on standard error"),
     OPTION_GROUP(GROUP_COMMON),
     METHOD_CHOICE_OPTIONS(LINK_DEFAULT),
@@ -88,7 +90,7 @@ choose(void *user, p2p_swarm *swarm)
         terminal_line(stderr, "p2popt invite: several sites accept no connections, so the topology is star");
         st = p2p_swarm_set(swarm, "topology", "star");
     }
-    if (st != P2P_OK || (!p->has_table && p->choice.method == NULL))
+    if (st != P2P_OK || (!p->has_table && p->choice.method == NULL) || (p->site.into != NULL && !p->has_method))
         return st;
     st = method_choice_apply(&p->choice, swarm, p2p_swarm_size(swarm), NULL);
     if (st == P2P_OK && strcmp(p->announced, p->choice.rules.reason) != 0)
@@ -116,8 +118,10 @@ take_option(invite_request *p, p2p_swarm *swarm, int opt)
         p->site.meeting.lifetime = command_quantity(&p->cmd, "expires", P2P_TIME, optarg, 1, 365.0 * DAY);
         break;
     default:
-        if (!method_choice_take(&p->cmd, &p->choice, swarm, opt, optarg))
-            swarm_arguments_take(&p->cmd, swarm, opt, optarg);
+        if (method_choice_take(&p->cmd, &p->choice, swarm, opt, optarg))
+            break;
+        swarm_arguments_take(&p->cmd, swarm, opt, optarg);
+        json_object_set_new(p->keys, swarm_arguments_key(opt), json_string(optarg));
     }
 }
 
@@ -150,13 +154,17 @@ read_arguments(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
 {
     int opt;
 
+    p->keys = json_object();
     p->site.cmd = &p->cmd;
     p->site.meeting.lifetime = DAY;
     while ((opt = command_next_option(&p->cmd, argc, argv)) != -1) {
         p->json |= opt == OPTION_NODE_JSON;
+        p->has_method |= opt == OPTION_METHOD;
         if (!site_meeting_take(&p->site, opt, argc, argv))
             take_option(p, swarm, opt);
     }
+    if (p->site.into != NULL)
+        return;
     if (p->nodes == 0)
         exit(command_usage_error(&p->cmd, "--nodes is missing"));
     take_table(p, swarm, argc, argv);
@@ -179,18 +187,65 @@ dry_run(invite_request *p, p2p_swarm *swarm)
     return st == P2P_OK ? command_flush(&p->cmd) : command_failure(&p->cmd, st);
 }
 
+/* The keys that are given replace those of the earlier generation. */
+static p2p_status
+continue_settings(const invite_request *p, p2p_swarm **settings)
+{
+    const char *key;
+    json_t *value;
+    p2p_status st;
+
+    p2p_swarm_destroy(settings);
+    st = p2p_swarm_copy_settings(settings, p->site.previous);
+    if (st == P2P_OK && p->choice.method != NULL)
+        st = p2p_swarm_set(*settings, "method", p->choice.method);
+    json_object_foreach(p->keys, key, value)
+    {
+        if (st == P2P_OK)
+            st = p2p_swarm_set(*settings, key, json_string_value(value));
+    }
+    return st;
+}
+
+static void
+begin_generation(invite_request *p, p2p_swarm **settings, int operands)
+{
+    size_t members;
+    p2p_status st;
+
+    if (operands > 0 || p->table.label != NULL || swarm_arguments_given("data") || swarm_arguments_given("shard"))
+        exit(command_usage_error(&p->cmd, "--into keeps the tables: expected no FILE, --label, --data or --shard"));
+    if (!p->has_method && (p->choice.step != NULL || p->choice.links_given))
+        exit(command_usage_error(&p->cmd, "--into keeps the method: --lr and --links need --method"));
+    site_generation_begin(&p->site);
+    members = p2p_swarm_size(p->site.previous);
+    if ((p->nodes = p->nodes > 0 ? p->nodes : members + 1) <= members)
+        exit(command_usage_error(&p->cmd, "--nodes %zu: expected more than the %zu members", p->nodes, members));
+    if ((st = continue_settings(p, settings)) != P2P_OK)
+        exit(command_failure(&p->cmd, st));
+    p->has_table = *p2p_swarm_get(*settings, "data") != '\0';
+    if (members > 1)
+        terminal_line(stderr,
+                      "p2popt invite: each other member without --follow runs: p2popt join --into ITS-FOLDER%s%s",
+                      p->site.meeting.relay != NULL ? " --relay " : "",
+                      p->site.meeting.relay != NULL ? p->site.meeting.relay : "");
+}
+
 static int
 meet(invite_request *p, const p2p_swarm *settings)
 {
+    const size_t members = p->site.into != NULL ? p2p_swarm_size(p->site.previous) : 1;
     p2p_meeting *meeting = &p->site.meeting;
     p2p_swarm *swarm;
 
-    site_meeting_begin(&p->site, p->has_table ? p->table.output : "site", 0);
-    short_form_print(&p->cmd, &p->table);
+    if (p->site.into == NULL) {
+        site_meeting_begin(&p->site, p->has_table ? p->table.output : "site", 0);
+        short_form_print(&p->cmd, &p->table);
+    }
     meeting->on_ticket = print_ticket;
     meeting->approve = p->site.yes ? NULL : approve;
     meeting->choose = choose;
-    return site_meeting_end(&p->site, &swarm, p2p_swarm_invite(&swarm, settings, p->nodes - 1, meeting));
+    return site_meeting_end(&p->site, &swarm, p2p_swarm_invite(&swarm, settings, p->nodes - members, meeting));
 }
 
 static int
@@ -207,17 +262,21 @@ run(int argc, char **argv)
         return command_failure(&invite_command, st);
     p.cmd = swarm_arguments_join(&invite_command, settings);
     read_arguments(&p, settings, argc, argv);
+    if (p.site.into != NULL)
+        begin_generation(&p, &settings, argc - optind);
     status = p.site.site.dry_run ? dry_run(&p, settings) : meet(&p, settings);
     p2p_swarm_destroy(&settings);
     if (status != EXIT_OK || p.site.site.dry_run)
         return status;
-    return p.has_table ? site_meeting_run_node(&p.site) : site_meeting_print_use(&p.site);
+    if (!p.has_table)
+        return site_meeting_print_use(&p.site);
+    return p.site.into != NULL ? site_generation_run(&p.site) : site_meeting_run_node(&p.site);
 }
 
 const command invite_command = {
     .name = "invite",
     .summary = "Start a swarm of sites with tickets",
-    .usage = "--nodes N [FILE --label COLUMN] [OPTION]...",
+    .usage = "--nodes N [FILE --label COLUMN] [OPTION]...\n--into DIR [OPTION]...",
     .options = options,
     .run = run,
     .examples = { { "Invite two other sites in the same network",

@@ -1,7 +1,8 @@
 /* p2popt join: take part in a swarm with a ticket of p2popt invite. */
 #include "commands.h"
 #include "common/short_form.h"
-#include "meet/site_meeting.h"
+#include "meet/site_follower.h"
+#include "meet/site_generation.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -9,12 +10,17 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { OPTION_FOLLOW = 256, OPTION_RELAY };
 enum { TICKET_SIZE = 1024 };
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    MEETING_OPTIONS("agree to the settings without a question, but not to a run without masks",
+    { "follow", OPTION_FOLLOW, NULL, "while the node runs, agree to further sites without a question" },
+    MEETING_OPTIONS("stay a member of the swarm in this folder when node 0 invites a further site",
+                    "agree to the settings without a question, but not to a run without masks",
                     "print one JSON object at the end, and nothing else, on standard output"),
+    OPTION_GROUP(GROUP_NETWORK),
+    { "relay", OPTION_RELAY, "HOST:PORT", "with --into: the relay that the inviter has given [that of the swarm]" },
     { NULL, 0, NULL, NULL },
 };
 
@@ -42,16 +48,15 @@ take_ticket(char ticket[TICKET_SIZE], char *word)
 }
 
 static int
-run(int argc, char **argv)
+join_with_ticket(site_meeting *site, int argc, char **argv)
 {
-    static site_meeting site = { .cmd = &join_command };
     static short_form table;
     char ticket[TICKET_SIZE] = "";
     p2p_swarm *swarm;
-    int opt, from_stdin, status;
+    int from_stdin, status;
 
-    while ((opt = command_next_option(&join_command, argc, argv)) != -1)
-        site_meeting_take(&site, opt, argc, argv);
+    if (site->meeting.relay != NULL)
+        return command_usage_error(&join_command, "--relay: needs --into, because a ticket names its relay");
     if (optind == argc)
         return command_usage_error(&join_command, "the ticket is missing: expected a line of p2popt invite, or -");
     if ((from_stdin = strcmp(argv[optind], "-") == 0))
@@ -60,22 +65,66 @@ run(int argc, char **argv)
         take_ticket(ticket, argv[optind]);
     if (++optind < argc) {
         short_form_name_table(&join_command, &table, argv[optind++]);
-        site.meeting.data = table.path.s;
+        site->meeting.data = table.path.s;
     }
     command_no_operands(&join_command, argc, argv);
-    site.review.asks = !site.yes;
-    site_meeting_begin(&site, site.meeting.data != NULL ? table.output : "site", from_stdin);
-    status = site_meeting_end(&site, &swarm, p2p_swarm_join(&swarm, ticket, &site.meeting));
+    site_meeting_begin(site, site->meeting.data != NULL ? table.output : "site", from_stdin);
+    status = site_meeting_end(site, &swarm, p2p_swarm_join(&swarm, ticket, &site->meeting));
     sodium_memzero(ticket, sizeof ticket);
+    return status;
+}
+
+static int
+stay_member(site_meeting *site, int argc)
+{
+    p2p_swarm *swarm;
+
+    if (optind < argc)
+        return command_usage_error(
+            &join_command,
+            "--into: expected no ticket and no file, because the folder has the key and names the table");
+    site_generation_begin(site);
+    site->meeting.agree = site_generation_agree;
+    return site_meeting_end(site, &swarm, p2p_swarm_follow(&swarm, &site->meeting));
+}
+
+static int
+has_table(const site_meeting *site)
+{
+    return site->previous != NULL ? *p2p_swarm_get(site->previous, "data") != '\0' : site->meeting.data != NULL;
+}
+
+static int
+run(int argc, char **argv)
+{
+    static site_meeting site = { .cmd = &join_command };
+    int opt, follows = 0, status;
+
+    while ((opt = command_next_option(&join_command, argc, argv)) != -1)
+        if (opt == OPTION_FOLLOW)
+            follows = 1;
+        else if (opt == OPTION_RELAY)
+            site.meeting.relay = optarg;
+        else
+            site_meeting_take(&site, opt, argc, argv);
+    if (follows && (site.site.dry_run || (site.into == NULL && optind + 1 == argc)))
+        return command_usage_error(&join_command,
+                                   "--follow needs a running node: expected a table, and no --dry-run");
+    site.review.asks = !site.yes;
+    status = site.into != NULL ? stay_member(&site, argc) : join_with_ticket(&site, argc, argv);
     if (status != EXIT_OK)
         return status;
-    return site.meeting.data != NULL ? site_meeting_run_node(&site) : site_meeting_print_use(&site);
+    if (!has_table(&site))
+        return site_meeting_print_use(&site);
+    if (follows)
+        return site_follower_run(&site);
+    return site.into != NULL ? site_generation_run(&site) : site_meeting_run_node(&site);
 }
 
 const command join_command = {
     .name = "join",
     .summary = "Take part in a swarm with a ticket",
-    .usage = "TICKET|- [FILE] [OPTION]...",
+    .usage = "TICKET|- [FILE] [OPTION]...\n--into DIR [OPTION]...",
     .options = options,
     .run = run,
     .examples = { { "Join with the own table, and answer the question", "p2popt join \"$TICKET\" mine.csv" },

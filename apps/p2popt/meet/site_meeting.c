@@ -1,10 +1,12 @@
 #include "meet/site_meeting.h"
 
 #include "commands.h"
+#include "common/json_output.h"
 #include "common/progress.h"
 #include "common/shell_word.h"
 #include "common/terminal.h"
 #include "meet/dialogue.h"
+#include "operate/control_socket.h"
 #include "operate/log_level.h"
 
 #include <signal.h>
@@ -16,17 +18,33 @@ static volatile sig_atomic_t is_interrupted;
 
 /* ---- options */
 
-/* A later option replaces an earlier one. */
-static void
-pass_on(site_meeting *self, const char *name, const char *argument)
+/* Returns word_count if there is no such option. */
+static size_t
+find_word(const site_meeting *self, const char *name)
 {
     size_t i = 0;
 
     while (i < self->word_count && strcmp(self->words[i], name) != 0)
         i += 2;
+    return i;
+}
+
+void
+site_meeting_pass(site_meeting *self, const char *name, const char *argument)
+{
+    const size_t i = find_word(self, name);
+
     self->words[i] = name;
     self->words[i + 1] = argument;
     self->word_count += i == self->word_count ? 2 : 0;
+}
+
+const char *
+site_meeting_argument(const site_meeting *self, const char *name)
+{
+    const size_t i = find_word(self, name);
+
+    return i < self->word_count ? self->words[i + 1] : NULL;
 }
 
 static const command_option *
@@ -56,7 +74,7 @@ take_for_node(site_meeting *self, int opt, int argc, char **argv)
         log_level_of(self->cmd, optarg);
     if (opt == OPTION_NODE_WEB)
         web_page_take(&(web_page){ 0 }, self->cmd, argc, argv);
-    pass_on(self, row->name, optind > next ? argv[next] : argument);
+    site_meeting_pass(self, row->name, optind > next ? argv[next] : argument);
     return 1;
 }
 
@@ -76,9 +94,47 @@ site_meeting_take(site_meeting *self, int opt, int argc, char **argv)
     case OPTION_SITE_OUTPUT:
         self->output = optarg;
         return 1;
+    case OPTION_SITE_INTO:
+        self->into = optarg;
+        return 1;
     default:
         return take_for_node(self, opt, argc, argv);
     }
+}
+
+/* A consent holds only for the run for which it was given. */
+static int
+is_lasting(const char *name)
+{
+    return strcmp(name, "allow-unmasked") != 0 && strcmp(name, "dry-run") != 0 && strcmp(name, "start") != 0 &&
+           strcmp(name, "json") != 0;
+}
+
+void
+site_meeting_default(site_meeting *self, const char *name, const char *argument)
+{
+    const command_option *row = self->cmd->options;
+
+    while (row->name != NULL && (command_row_is_group(row) || strcmp(row->name, name) != 0))
+        row++;
+    if (row->name == NULL || !is_lasting(name) || find_word(self, name) < self->word_count)
+        return;
+    optarg = (char *)argument;
+    if (row->code == OPTION_NODE_WEB)
+        site_meeting_pass(self, name, argument);
+    else if ((argument != NULL) == (row->argument != NULL))
+        take_for_node(self, row->code, 0, NULL);
+}
+
+static json_t *
+lasting_options(const site_meeting *self)
+{
+    json_t *options = json_object();
+
+    for (size_t i = 0; i < self->word_count; i += 2)
+        if (is_lasting(self->words[i]))
+            json_object_set_new(options, self->words[i], json_text(self->words[i + 1]));
+    return options;
 }
 
 /* ---- the meeting */
@@ -130,7 +186,7 @@ agree(void *user, p2p_swarm *offer, size_t rank, int again)
 }
 
 void
-site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
+site_meeting_open(site_meeting *self, int stdin_is_used)
 {
     p2p_meeting *m = &self->meeting;
     p2p_status st;
@@ -144,9 +200,7 @@ site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
     st = saving_prepare(&self->saving, &(p2p_node_config){ 0 });
     saving_clear(&self->saving);
     handle_signals(on_signal);
-    if (st != P2P_OK ||
-        (st = site_folder_name(&self->folder, self->output != NULL ? self->output : folder)) != P2P_OK ||
-        (st = site_folder_claim(&self->folder, m->name, &self->identity)) != P2P_OK)
+    if (st != P2P_OK)
         exit(command_failure(self->cmd, st));
     self->review.folder = self->folder.path;
     m->size = sizeof *m;
@@ -157,18 +211,39 @@ site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
     m->user = self;
 }
 
+void
+site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
+{
+    p2p_status st = site_folder_name(&self->folder, self->output != NULL ? self->output : folder);
+
+    site_meeting_open(self, stdin_is_used);
+    if (st != P2P_OK || (st = site_folder_claim(&self->folder, self->meeting.name, &self->identity)) != P2P_OK)
+        exit(command_failure(self->cmd, st));
+}
+
+static p2p_status
+write_folder(const site_meeting *self, const p2p_swarm *swarm)
+{
+    p2p_status st = self->previous != NULL ? site_folder_archive(&self->folder, self->previous) : P2P_OK;
+
+    if (st == P2P_OK && (st = p2p_swarm_write(swarm, self->folder.description)) == P2P_OK)
+        st = site_folder_record(&self->folder, lasting_options(self));
+    return st;
+}
+
 int
 site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status)
 {
     p2p_identity_clear(&self->identity);
     dialogue_interrupt();
     if (status == P2P_OK)
-        status = p2p_swarm_write(*swarm, self->folder.description);
+        status = write_folder(self, *swarm);
     p2p_swarm_destroy(swarm);
     handle_signals(SIG_DFL);
     if (status == P2P_OK)
         return EXIT_OK;
-    site_folder_release(&self->folder);
+    if (self->previous == NULL)
+        site_folder_release(&self->folder);
     return command_failure(self->cmd, status);
 }
 
@@ -209,16 +284,18 @@ site_meeting_run_node(site_meeting *self)
 {
     char descriptor[16];
 
-    pass_on(self, "swarm", self->folder.description);
-    pass_on(self, "certificate", self->folder.certificate);
-    pass_on(self, "output", self->folder.path);
+    site_meeting_pass(self, "swarm", self->folder.description);
+    site_meeting_pass(self, "certificate", self->folder.certificate);
+    site_meeting_pass(self, "output", self->folder.path);
     if (self->site.allow_unmasked)
-        pass_on(self, "allow-unmasked", NULL);
+        site_meeting_pass(self, "allow-unmasked", NULL);
+    if (site_meeting_argument(self, "control") == NULL && control_socket_is_possible(self->folder.control))
+        site_meeting_pass(self, "control", self->folder.control);
     print_restart(self);
     progress_postpone();
     snprintf(descriptor, sizeof descriptor, "%d", self->meeting.listen_fd);
     if (self->meeting.listen_fd > 0)
-        pass_on(self, "listen-fd", descriptor);
+        site_meeting_pass(self, "listen-fd", descriptor);
     return call_node(self);
 }
 

@@ -13,6 +13,7 @@ enum {
     OPTION_SITE_HOST,
     OPTION_SITE_YES,
     OPTION_SITE_OUTPUT,
+    OPTION_SITE_INTO,
     /* The node gets the following ones. */
     OPTION_NODE_LISTEN,
     OPTION_NODE_WEB,
@@ -26,10 +27,11 @@ enum {
 };
 
 /* clang-format off */
-#define MEETING_OPTIONS(yes, json) \
+#define MEETING_OPTIONS(into, yes, json) \
     { "name", OPTION_SITE_NAME, "NAME", "name of this site, in logs and in the model [the name of the machine]" }, \
     { "yes", OPTION_SITE_YES, NULL, yes }, \
     { "output", OPTION_SITE_OUTPUT, "DIR", "folder for the description, the key and the model [FILE-model, or site]" }, \
+    { "into", OPTION_SITE_INTO, "DIR", into }, \
     FORCE_OPTION, \
     WEB_OPTION(OPTION_NODE_WEB), \
     START_OPTION, \
@@ -55,6 +57,8 @@ enum { NODE_WORDS = 64 };
 typedef struct {
     const command *cmd;
     const char *output;
+    const char *into;    /* the folder of a site that continues; NULL: the site is new */
+    p2p_swarm *previous; /* the description that the meeting continues, or NULL */
     int yes;
     p2p_meeting meeting; /* its user is this struct */
     p2p_identity identity;
@@ -69,6 +73,16 @@ typedef struct {
 /** Returns 1 if the option is one of MEETING_OPTIONS. A wrong argument ends the process. */
 int site_meeting_take(site_meeting *self, int opt, int argc, char **argv);
 
+/** Take an option of an earlier command for the node, unless it is given again. The texts are borrowed. */
+void site_meeting_default(site_meeting *self, const char *name, const char *argument);
+/** Give the node an option, in place of an earlier one with this name. The texts are borrowed. */
+void site_meeting_pass(site_meeting *self, const char *name, const char *argument);
+/** The argument of an option for the node, or NULL. */
+const char *site_meeting_argument(const site_meeting *self, const char *name);
+
+/** Check the options and set the common callbacks. An error ends the process. */
+void site_meeting_open(site_meeting *self, int stdin_is_used);
+
 /**
  * Check the options, claim the folder, make the key pair and set the common callbacks. An error ends the process.
  *
@@ -77,7 +91,7 @@ int site_meeting_take(site_meeting *self, int opt, int argc, char **argv);
  */
 void site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used);
 
-/** Write the description after a meeting, and destroy it. After a failure, remove the key. Returns an exit status. */
+/** Write the description after a meeting, and destroy it. After a failure, remove a new key. Returns an exit status. */
 int site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status);
 
 /** Print the command that restarts the node, and run the node. Returns an exit status. */

@@ -166,6 +166,19 @@ open_socket(control_socket *self)
                          errno == EADDRINUSE ? "there is a file, or another node listens" : strerror(errno));
 }
 
+int
+control_socket_is_possible(const char *path)
+{
+    control_socket probe = { .fd = -1 };
+    const int is_possible = address_of(path, &probe.at) == P2P_OK && open_socket(&probe) == P2P_OK;
+
+    if (probe.fd >= 0)
+        close(probe.fd);
+    if (is_possible)
+        unlink(path);
+    return is_possible;
+}
+
 p2p_status
 control_socket_new(control_socket **out, controlled_node subject, const char *path)
 {

@@ -26,6 +26,8 @@ typedef struct {
  */
 p2p_status control_socket_new(control_socket **out, controlled_node subject, const char *path);
 void control_socket_destroy(control_socket **self);
+/** Returns 0 if the path is too long or taken, or if its file system has no sockets. */
+int control_socket_is_possible(const char *path);
 
 /**
  * Ask the node behind a socket, PATH or ipc://PATH; *answer is an object of the caller's.

@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 enum { RANKS = 1 << 29 }; /* Each use of a folder has this many bytes to lock, one for each rank. */
 
@@ -57,4 +58,15 @@ folders_lock(const char *output, const char *checkpoint, long long rank)
         st = lock("--checkpoint", checkpoint, RANKS, rank);
     atexit(keep_shared_folders); /* it runs before the removal of empty folders */
     return st;
+}
+
+int
+folder_is_locked(const char *output)
+{
+    const int fd = open(output, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int is_locked = fd >= 0 && p2pi_os_lock_range(fd, 0, RANKS);
+
+    if (fd >= 0)
+        close(fd);
+    return is_locked;
 }

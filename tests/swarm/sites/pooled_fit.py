@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Three unequal tables, and their pooled logistic regression by Newton's method.
+"""Unequal tables, and their pooled logistic regression by Newton's method.
 
-Usage: pooled_fit.py write, which makes 0/mine.csv to 2/mine.csv; or pooled_fit.py check COEFFICIENTS.CSV.
+Usage: pooled_fit.py write, which makes 0/mine.csv and so on; or pooled_fit.py check COEFFICIENTS.CSV.
+The variable SITES is their number, up to 5. Default: 3.
 """
 import csv
 import math
@@ -9,13 +10,14 @@ import os
 import random
 import sys
 
+SITES = int(os.environ.get("SITES", 3))
 TERMS = ["(intercept)", "age", "dose", "ward=west"]
 
 
 def patients(site):
     draw = random.Random(site).random
-    for _ in range([250, 90, 40][site]):
-        age, dose, west = round(30 + 10 * site + 40 * draw()), round(3 * draw() + site, 2), draw() < 0.3 + site / 5
+    for _ in range([250, 90, 40, 120, 70][site]):
+        age, dose, west = round(30 + 10 * site + 40 * draw()), round(3 * draw() + site, 2), draw() < 0.3 + site % 3 / 5
         yield [1, age, dose, int(west)], int(draw() < 1 / (1 + math.exp(2 - 0.05 * age + 0.6 * dose - west)))
 
 
@@ -23,7 +25,7 @@ def write(site):
     columns = ["age", "dose", "ward", "outcome"]
     os.makedirs(str(site), exist_ok=True)
     with open(f"{site}/mine.csv", "w", newline="") as file:
-        table = csv.DictWriter(file, columns[site:] + columns[:site], delimiter=",;\t"[site])
+        table = csv.DictWriter(file, columns[site:] + columns[:site], delimiter=",;\t"[site % 3])
         table.writeheader()
         for (_, age, dose, west), ill in patients(site):
             table.writerow(dict(zip(columns, [age, dose, ["east", "west"][west], ["healthy", "ill"][ill]])))
@@ -49,9 +51,9 @@ def fit(samples):
 
 
 if sys.argv[1] == "write":
-    for site in range(3):
+    for site in range(SITES):
         write(site)
 else:
     found = {row["term"]: float(row["estimate"]) for row in csv.DictReader(open(sys.argv[2]))}
-    for term, expected in zip(TERMS, fit([sample for site in range(3) for sample in patients(site)])):
+    for term, expected in zip(TERMS, fit([sample for site in range(SITES) for sample in patients(site)])):
         assert math.isclose(found[term], expected, rel_tol=1e-8), (term, found[term], expected)

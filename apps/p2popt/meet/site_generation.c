@@ -1,0 +1,147 @@
+#include "meet/site_generation.h"
+
+#include "common/certificate.h"
+#include "common/terminal.h"
+#include "meet/dialogue.h"
+#include "operate/control_socket.h"
+#include "run/folder_lock.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- the node of the earlier run, in another process */
+
+static int
+is_running(void *user)
+{
+    const site_meeting *site = user;
+
+    return folder_is_locked(site->folder.path);
+}
+
+static void
+stop(void *user)
+{
+    const site_meeting *site = user;
+    json_t *request = json_pack("{s:s}", "ask", "stop"), *answer = NULL;
+    const char *given = site_meeting_argument(site, "control");
+
+    if (control_socket_ask(given != NULL ? given : site->folder.control, request, &answer) != P2P_OK &&
+        site->meeting.is_running(user))
+        terminal_line(stderr, "p2popt %s: warning: %s; if the node of this site goes on, end it by SIGTERM",
+                      site->cmd->name, p2p_last_error());
+    json_decref(answer);
+    json_decref(request);
+}
+
+/* ---- the folder */
+
+p2p_status
+site_generation_read(site_meeting *site)
+{
+    p2p_status st;
+
+    p2p_swarm_destroy(&site->previous);
+    if ((st = p2p_swarm_read(&site->previous, site->folder.description)) == P2P_OK)
+        st = certificate_read(site->folder.certificate, &site->identity);
+    site->meeting.previous = site->previous;
+    site->meeting.is_running = is_running;
+    site->meeting.stop = stop;
+    return st;
+}
+
+static void
+check_options(const site_meeting *site)
+{
+    const char *given = site->output != NULL         ? "output"
+                        : site->meeting.name != NULL ? "name"
+                        : site->meeting.host != NULL ? "host"
+                        : site->site.dry_run         ? "dry-run"
+                                                     : NULL;
+
+    if (given != NULL)
+        exit(command_usage_error(site->cmd, "--%s does nothing with --into, which continues the site of its folder",
+                                 given));
+}
+
+void
+site_generation_begin(site_meeting *site)
+{
+    json_t *options, *argument;
+    const char *name;
+    p2p_status st;
+
+    check_options(site);
+    if ((st = site_folder_enter(&site->folder, site->into, &options)) != P2P_OK ||
+        (st = site_generation_read(site)) != P2P_OK)
+        exit(command_failure(site->cmd, st));
+    json_object_foreach(options, name, argument) site_meeting_default(site, name, json_string_value(argument));
+    site_meeting_open(site, 0);
+}
+
+/* ---- the dialogue */
+
+static int
+differs(const p2p_swarm *previous, const p2p_swarm *next, const char *key)
+{
+    return strcmp(key, "previous") != 0 && strcmp(p2p_swarm_get(previous, key), p2p_swarm_get(next, key)) != 0;
+}
+
+const char *
+site_generation_change(const p2p_swarm *previous, const p2p_swarm *next)
+{
+    for (const p2p_option *o = p2p_swarm_options(); o->key != NULL; o++)
+        if (differs(previous, next, o->key))
+            return o->key;
+    return NULL;
+}
+
+p2p_status
+site_generation_agree(void *user, p2p_swarm *next, size_t rank, int again)
+{
+    site_meeting *site = user;
+    const p2p_swarm *previous = site->previous;
+
+    if (!again)
+        dialogue_interrupt();
+    for (size_t i = p2p_swarm_size(previous); i < p2p_swarm_size(next) && !again; i++)
+        terminal_line(stderr, "p2popt %s: new site: %s at %s, with the key %s", site->cmd->name,
+                      p2p_swarm_label(next, i).s, p2p_swarm_endpoint(next, i), p2p_swarm_public_key(next, i));
+    for (const p2p_option *o = p2p_swarm_options(); o->key != NULL && !again; o++)
+        if (differs(previous, next, o->key))
+            terminal_line(stderr, "p2popt %s: warning: the inviter changes %s from \"%s\" to \"%s\"", site->cmd->name,
+                          o->key, p2p_swarm_get(previous, o->key), p2p_swarm_get(next, o->key));
+    return offer_review_ask(&site->review, next, rank, again);
+}
+
+/* ---- the new run */
+
+static int
+has_model(const site_meeting *site)
+{
+    p2p_model *model;
+    const p2p_status st = p2p_model_read(&model, site->folder.model);
+
+    p2p_model_destroy(&model);
+    if (st != P2P_OK)
+        terminal_line(stderr, "p2popt %s: this site has no model to start from: %s", site->cmd->name,
+                      p2p_last_error());
+    return st == P2P_OK;
+}
+
+/* A checkpoint belongs to one generation. */
+int
+site_generation_run(site_meeting *site)
+{
+    char checkpoints[sizeof site->folder.description];
+
+    if (site->saving.start == NULL && has_model(site))
+        site_meeting_pass(site, "start", site->folder.model);
+    if (site->saving.folder != NULL) {
+        snprintf(checkpoints, sizeof checkpoints, "%s/after-%zu-sites", site->saving.folder,
+                 p2p_swarm_size(site->previous));
+        site_meeting_pass(site, "checkpoint", checkpoints);
+    }
+    return site_meeting_run_node(site);
+}
