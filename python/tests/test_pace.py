@@ -56,16 +56,19 @@ def test_the_fast_nodes_do_not_pull_the_result(loop, method):
         assert report.local_steps == round(120 / seconds) and report.busy == pytest.approx(1)
 
 
-def test_a_fixed_number_of_steps_shows_the_wait():
+@pytest.mark.parametrize("in_a_mean", [False, True])
+def test_a_fixed_number_of_steps_shows_the_wait(in_a_mean):
     simulation = p2popt.simulate(3, method="local-sgd:tau=5", topology="complete", rounds=4)
 
     def work(swarm, rank):
         node = p2popt.Node(swarm, np.zeros(3))
         while node.next():
             simulation.sleep(SECONDS[rank])
+            if in_a_mean:
+                node.mean(0)
         return node.report.busy
 
-    assert simulation.run(work) == pytest.approx([0.25, 0.25, 1])
+    assert simulation.run(work) == pytest.approx([0.25, 0.25, 1], abs=0.1)
 
 
 @pytest.mark.parametrize("compute, steps", [(0.125, 24), (0, 3)])

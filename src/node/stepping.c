@@ -293,12 +293,15 @@ static p2p_status
 try_mean(p2p_node *self, double *values, size_t count)
 {
     P2PI_TURN(self->turns);
+    p2p_status st;
 
     if (self->ended)
         return p2p_fail(P2P_EINVAL, "mean: the run has ended");
     if (!p2pi_own_loop_awaits_all(&self->own))
         return p2p_fail(P2P_EINVAL, "mean: the node is sending: wait for a mean before any layer is reported");
-    return p2pi_machine_blocking_mean(self->driver.machine, values, count);
+    st = p2pi_machine_blocking_mean(self->driver.machine, values, count);
+    p2pi_machine_computes(self->driver.machine, st != P2P_ETIMEDOUT, p2pi_drive_now(&self->driver));
+    return st;
 }
 
 p2p_status

@@ -87,6 +87,8 @@ void p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now);
 p2p_view p2pi_machine_point(const p2pi_machine *self, uint32_t *draw);
 /** Report that a layer of this gradient is final. SIZE_MAX: all layers. */
 void p2pi_machine_gradient(p2pi_machine *self, size_t layer);
+/** While a gradient is awaited: note whether the program computes from now on, or waits for the swarm. */
+void p2pi_machine_computes(p2pi_machine *self, int computes, double now);
 /** As p2p_node_local_step, before any layer of this gradient is reported. */
 p2p_status p2pi_machine_local_step(p2pi_machine *self, double size, double now, int *due);
 

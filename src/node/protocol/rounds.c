@@ -475,6 +475,12 @@ p2pi_machine_point(const p2pi_machine *self, uint32_t *draw)
     return self->run.point;
 }
 
+void
+p2pi_machine_computes(p2pi_machine *self, int computes, double now)
+{
+    p2pi_work_clock_run(&self->work, computes, now);
+}
+
 p2p_status
 p2pi_machine_local_step(p2pi_machine *self, double size, double now, int *due)
 {

@@ -6,7 +6,7 @@
 static double
 seconds_until(const p2pi_work_clock *self, double now)
 {
-    return self->seconds + (self->running ? now - self->since : 0);
+    return self->seconds + (self->running ? fmax(now - self->since, 0) : 0);
 }
 
 void
