@@ -77,3 +77,6 @@ ranks_LDADD = libp2popt.la
 
 # Solvers for public benchmarks.
 EXTRA_DIST += %D%/benchopt/p2popt_flamby.py %D%/benchopt/p2popt_logreg_l2.py
+
+# python/tests/test_torch_examples.py runs these with the newest torch.
+EXTRA_DIST += %D%/torch/gpt_torchrun.py %D%/torch/lora_trainer.py %D%/torch/two_computers.py
