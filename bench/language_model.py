@@ -27,13 +27,13 @@ LEARNING_RATE, WARMUP = 5e-3, 100
 
 
 class Transformer(nn.Module):
-    def __init__(self):
+    def __init__(self, width=WIDTH, blocks=BLOCKS):
         super().__init__()
-        self.symbols, self.positions = nn.Embedding(SYMBOLS, WIDTH), nn.Embedding(CONTEXT, WIDTH)
+        self.symbols, self.positions = nn.Embedding(SYMBOLS, width), nn.Embedding(CONTEXT, width)
         self.blocks = nn.ModuleList(
-            nn.TransformerEncoderLayer(WIDTH, 4, 4 * WIDTH, dropout=0, norm_first=True) for _ in range(BLOCKS)
+            nn.TransformerEncoderLayer(width, 4, 4 * width, dropout=0, norm_first=True) for _ in range(blocks)
         )
-        self.head = nn.Sequential(nn.LayerNorm(WIDTH), nn.Linear(WIDTH, SYMBOLS))
+        self.head = nn.Sequential(nn.LayerNorm(width), nn.Linear(width, SYMBOLS))
         self.future = torch.full((CONTEXT, CONTEXT), -math.inf).triu(1)
 
     def forward(self, rows):

@@ -1,13 +1,21 @@
-"""Prints the rows of `make bench BENCH=torch`. Arguments select parts: loopback, link, costs."""
+"""Prints the rows of `make bench BENCH=torch`. See README.md.
 
+Usage: torch_bench.py [--quick] [PART]...   Parts: link, slow-node, modem (default: these three), costs.
+--quick takes a few steps of each training. It only shows that the benchmark runs.
+"""
+
+import dataclasses
+import logging
 import statistics
-import subprocess
 import sys
 
 import torch_costs
+import torch_links
+import torch_modem
+import torch_slow_node
 import torch_training
 
-SYSTEMS = ["DDP", "DDP+PowerSGD", "p2popt"]
+QUICK = "--quick" in sys.argv
 SUMS = ["identity", "powersgd:rank=4", "maxnorm", "clt"]
 MESSAGES = ["identity", "qinf:bits=4", "topk:k=1%", "sign"]
 MEMORY_CASES = [
@@ -21,32 +29,104 @@ MEMORY_CASES = [
     ("noloco", "complete", "auto"),
     ("dgd", "ring", "identity"),
 ]
-SHAPING = "ip link set lo up mtu 1500 && tc qdisc add dev lo root tbf rate 50mbit burst 16kb latency 2s"
 
 
 def row(name, size, value, unit, yardstick=0):
     print("row", "torch", name, size, f"{value:.6g}", unit, f"{yardstick:.6g}", 0, sep="\t", flush=True)
 
 
-def compare(link, seeds):
-    """The systems take turns, so that other load affects all of them."""
-    data, results = torch_training.read_pictures(), {system: [] for system in SYSTEMS}
-    for seed in seeds:
-        for system in SYSTEMS:
-            seconds, accuracy = torch_training.measure(system, seed, *data)
-            results[system].append({"time": seconds, "accuracy": accuracy})
-            print(f"{link}, seed {seed}, {system}: {seconds:.1f} s, {accuracy:.2f} %", file=sys.stderr)
-    for figure, unit in ("time", "s"), ("accuracy", "%"):
-        means = {system: statistics.mean(result[figure] for result in results[system]) for system in SYSTEMS}
-        for system in SYSTEMS:
-            row(f"{system}, {figure}", link, means[system], unit, means["DDP"])
+def progress(*words):
+    print(*words, sep=", ", file=sys.stderr)
+
+
+# ---- a CNN on loopback and at 50 Mbit/s
+
+DDP = torch_training.Setting("DDP")
+COMPRESSED = [
+    torch_training.Setting("PowerSGD", rank=1),
+    torch_training.Setting("PowerSGD", rank=4),
+    torch_training.Setting("p2popt"),
+    torch_training.Setting("p2popt", compressor="qinf:bits=4,code=huffman"),
+]
+ACCURACY_MARGIN = 0.5  # points below DDP
+
+
+def on_loopback(data, steps):
+    """Return the mean accuracies. The systems take turns, so that other load affects all of them."""
+    results = {setting: [] for setting in [DDP, *COMPRESSED]}
+    for seed in [1] if QUICK else [1, 2, 3]:
+        for setting, figures in results.items():
+            figures.append(torch_training.measure(setting, seed, *data, steps))
+            progress("loopback", f"seed {seed}", setting, "%.1f s, %.1f CPU s, %.2f %%" % figures[-1])
+    means = {setting: [statistics.mean(column) for column in zip(*figures)] for setting, figures in results.items()}
+    for column, (figure, unit) in enumerate([("time", "s"), ("CPU time", "s"), ("accuracy", "%")]):
+        for setting in means:
+            row(f"{setting}, {figure}", "loopback", means[setting][column], unit, means[DDP][column])
+    return {setting: figures[2] for setting, figures in means.items()}
 
 
 def link():
-    """All four processes share the loopback device of a new network namespace."""
-    command = ["sh", "-c", SHAPING + ' && exec "$@"', "sh", sys.executable, "-B", __file__, "shaped"]
-    if subprocess.run(["unshare", "--map-root-user", "--net", *command]).returncode != 0:
-        sys.exit("torch_bench.py: the run on the slow link has failed. It needs network namespaces, ip and tc")
+    """The yardstick is the fastest PowerSGD with the accuracy of DDP, or else the most accurate one."""
+    data, steps = torch_training.read_pictures(), 4 if QUICK else torch_training.STEPS
+    torch_links.unlimited()
+    accuracy = on_loopback(data, steps)
+    torch_links.shared(50_000_000)
+    few = max(2, steps // 30)  # DDP only waits for the link
+    seconds = {DDP: torch_training.measure(DDP, 1, *data, few)[0] * steps / few}
+    seconds.update((setting, torch_training.measure(setting, 1, *data, steps)[0]) for setting in COMPRESSED)
+    rivals = [setting for setting in COMPRESSED if setting.rank]
+    needed = min(accuracy[DDP] - ACCURACY_MARGIN, max(accuracy[rival] for rival in rivals))
+    yardstick = min(seconds[rival] for rival in rivals if accuracy[rival] >= needed)
+    for setting, value in seconds.items():
+        row(f"{setting}, time", "50 Mbit/s", value, "s", yardstick)
+
+
+# ---- one slow node
+
+
+def slow_node():
+    """The yardstick of the steps is the swarm without a slow node. That of the loss is the swarm that waits."""
+    tables, held_out = torch_slow_node.read_tables()
+    rates, seconds = ([0.01], 0.8) if QUICK else (torch_slow_node.RATES, torch_slow_node.SECONDS)
+    steps, slower = torch_slow_node.LOCAL_STEPS, torch_slow_node.SLOWER
+    systems = {"fixed steps": steps, "fixed time": f"{steps * torch_slow_node.STEP}s", "DDP": None}
+    fast = torch_slow_node.measure(tables["similar data"], held_out, rates[0], steps, 1, seconds)[1]
+    for data, table in tables.items():
+        best = {
+            name: min(torch_slow_node.measure(table, held_out, rate, every, slower, seconds) for rate in rates)
+            for name, every in systems.items()
+        }
+        for name, (loss, speed, busy) in best.items():
+            row(f"slow node, {name}, loss", data, loss, "nat", best["fixed steps"][0])
+            row(f"slow node, {name}, steps", data, speed, "1/s", fast)
+            row(f"slow node, {name}, computing", data, 100 * busy, "%")
+
+
+# ---- a language model over slow lines
+
+TIME_LIMIT = 1.25  # times that of DDP
+PAYLOAD_SHARE = 0.85  # of a line. Headers take 5 %, and the line is idle while the nodes encode and mix
+
+
+def modem():
+    """The yardstick is DDP on loopback. The traffic on loopback gives the slowest line that can keep the time."""
+    text, results = torch_modem.read_text(), []
+
+    def run(setting, name):
+        result = torch_modem.measure(dataclasses.replace(setting, steps=10) if QUICK else setting, *text)
+        results.append(result)
+        progress(name, setting.system, result)
+        row(f"language, {setting.system}, loss", name, result.loss, "nat/char", results[0].loss)
+        row(f"language, {setting.system}, time", name, result.seconds, "s", results[0].seconds)
+        return result
+
+    torch_links.unlimited()
+    limit = TIME_LIMIT * run(torch_modem.DDP, "loopback").seconds
+    run(torch_modem.POWERSGD, "loopback")
+    slowest = 8 * run(torch_modem.FREQUENT, "loopback").sent / PAYLOAD_SHARE / limit
+    for bits, setting in (slowest, torch_modem.FREQUENT), (56e3, torch_modem.RARE):
+        torch_links.lines(int(bits))
+        run(setting, f"{bits / 1000:.0f} kbit/s")
 
 
 def costs():
@@ -64,13 +144,13 @@ def costs():
         )
 
 
-PARTS = {
-    "loopback": lambda: compare("loopback", [1, 2, 3]),
-    "link": link,
-    "shaped": lambda: compare("50 Mbit/s", [1]),
-    "costs": costs,
-}
+PARTS = {"link": link, "slow-node": slow_node, "modem": modem, "costs": costs}
+SHAPED = "link", "modem"
 
 if __name__ == "__main__":
-    for part in sys.argv[1:] or ["loopback", "link", "costs"]:
-        PARTS[part]()
+    logging.getLogger("p2popt").setLevel(logging.ERROR)
+    for part in [word for word in sys.argv[1:] if word != "--quick"] or ["link", "slow-node", "modem"]:
+        if part in SHAPED and not torch_links.is_in_namespace():
+            torch_links.run_in_namespace(__file__, part, *["--quick"] * QUICK)
+        else:
+            PARTS[part]()

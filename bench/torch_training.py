@@ -1,5 +1,6 @@
 """Trains a CNN on fashion10k with four processes: DDP, DDP with PowerSGD, and p2popt. See README.md."""
 
+import dataclasses
 import gzip
 import os
 import tempfile
@@ -15,7 +16,9 @@ from torch.distributed.algorithms.ddp_comm_hooks import powerSGD_hook
 import p2popt.torch
 
 NODES, BATCH, STEPS, TRAINING_ROWS = 4, 32, 300, 8000
-SETTINGS = {"method": "sgd", "topology": "complete", "compressor": "qinf:bits=4,code=huffman", "granularity": "layer"}
+
+# Newer versions of torch import many modules for the first optimizer. Forked nodes inherit them.
+torch.optim.SGD([torch.zeros(1)], lr=1)
 
 
 def read_pictures():
@@ -31,46 +34,74 @@ def network():
     return nn.Sequential(*first, *second, nn.Flatten(), nn.Linear(1568, 128), nn.ReLU(), nn.Linear(128, 10))
 
 
-def distribute(system, model, swarm, folder):
-    optimizer = torch.optim.SGD(model.parameters(), lr=0.05, momentum=0.9)
-    if system == "p2popt":
-        optimizer = p2popt.torch.Optimizer(optimizer, model, swarm)
-        optimizer.connect()
-        return model, optimizer
+@dataclasses.dataclass(frozen=True)
+class Setting:
+    system: str  # "DDP", "PowerSGD" for DDP with this hook, or "p2popt"
+    rank: int = 0  # of PowerSGD
+    compressor: str = ""  # of p2popt; empty: its default
+
+    def __str__(self):
+        return f"{self.system} {self.rank or self.compressor}".strip()
+
+
+def powersgd(state, bucket):
+    """Gloo fails if the processes interleave the all-reduces of several buckets in different orders."""
+    future = powerSGD_hook.powerSGD_hook(state, bucket)
+    future.wait()
+    return future
+
+
+def with_ddp(model, rank, folder, rank_of_powersgd):
+    os.dup2(2, 1)  # Gloo prints to standard output, which has the rows
     os.environ["GLOO_SOCKET_IFNAME"] = "lo"
-    torch.distributed.init_process_group("gloo", f"file://{folder}/store", rank=swarm.rank, world_size=NODES)
-    model = nn.parallel.DistributedDataParallel(model)
-    if system == "DDP+PowerSGD":
-        state = powerSGD_hook.PowerSGDState(None, matrix_approximation_rank=4, start_powerSGD_iter=2)
-        model.register_comm_hook(state, powerSGD_hook.powerSGD_hook)
-    return model, optimizer
+    torch.distributed.init_process_group("gloo", f"file://{folder}/store", rank=rank, world_size=NODES)
+    model = nn.parallel.DistributedDataParallel(model, gradient_as_bucket_view=True)
+    if rank_of_powersgd:
+        state = powerSGD_hook.PowerSGDState(None, rank_of_powersgd, start_powerSGD_iter=2)
+        model.register_comm_hook(state, powersgd)
+    return model
 
 
-def train(model, optimizer, pictures, labels, seed):
-    scheduler = torch.optim.lr_scheduler.CosineAnnealingLR(optimizer, STEPS)
-    for rows in torch.randint(len(labels), (STEPS, BATCH), generator=torch.Generator().manual_seed(seed)):
+def distribute(setting, model, swarm, folder):
+    if setting.system != "p2popt":
+        return with_ddp(model, swarm.rank, folder, setting.rank)
+    model = p2popt.torch.DataParallel(
+        model, swarm.replace(compressor=setting.compressor) if setting.compressor else swarm
+    )
+    model.connect()
+    return model
+
+
+def train(model, optimizer, pictures, labels, seed, steps):
+    scheduler = torch.optim.lr_scheduler.CosineAnnealingLR(optimizer, steps)
+    for rows in torch.randint(len(labels), (steps, BATCH), generator=torch.Generator().manual_seed(seed)):
         optimizer.zero_grad()
         nn.functional.cross_entropy(model(pictures[rows]), labels[rows]).backward()
         optimizer.step()
         scheduler.step()
 
 
-def measure(system, seed, pictures, labels):
-    """Return the seconds of all steps, and the accuracy in percent. All systems get the same model and batches."""
+def measure(setting, seed, pictures, labels, steps=STEPS):
+    """Return the seconds, the CPU seconds of all nodes, and the accuracy in percent.
+
+    All systems get the same model, batches and optimiser.
+    """
     barrier = context.Barrier(NODES)
 
     def node(swarm):
         torch.manual_seed(seed)
         model, shard = network(), slice(swarm.rank, TRAINING_ROWS, NODES)
-        distributed = distribute(system, model, swarm, folder)
+        optimizer = torch.optim.SGD(model.parameters(), lr=0.05, momentum=0.9)
+        distributed = distribute(setting, model, swarm, folder)
         barrier.wait()
-        begun = time.monotonic()
-        train(*distributed, pictures[shard], labels[shard], NODES * seed + swarm.rank)
+        begun, used = time.monotonic(), time.process_time()
+        train(distributed, optimizer, pictures[shard], labels[shard], NODES * seed + swarm.rank, steps)
         barrier.wait()
-        return time.monotonic() - begun, model.state_dict()
+        seconds, used = time.monotonic() - begun, time.process_time() - used
+        held_out = slice(TRAINING_ROWS + swarm.rank, None, NODES)
+        with torch.no_grad():
+            return seconds, used, (model(pictures[held_out]).argmax(1) == labels[held_out]).double().mean().item()
 
     with tempfile.TemporaryDirectory() as folder:
-        seconds, state = run(node, local_swarm(NODES, seed=seed, **SETTINGS), patience=3600)[0]
-    model = network().requires_grad_(False)
-    model.load_state_dict(state)
-    return seconds, 100 * (model(pictures[TRAINING_ROWS:]).argmax(1) == labels[TRAINING_ROWS:]).double().mean().item()
+        seconds, used, accuracies = zip(*run(node, local_swarm(NODES, seed=seed), patience=3600))
+    return max(seconds), sum(used), 100 * sum(accuracies) / NODES
