@@ -116,3 +116,23 @@ def test_a_wrong_local_step_is_refused(settings, g, size, message):
 def test_nodes_with_other_times_do_not_connect():
     with pytest.raises(p2popt.Refused, match="every"):
         simulate().run(lambda swarm, rank: p2popt.Node(swarm.replace(every=1 + rank), np.zeros(3)).next())
+
+
+@pytest.mark.parametrize("topology", ["complete", "star", "ring"])
+@pytest.mark.parametrize("settings, formats", [({}, {}), ({"part": "1MB"}, {"first": "bf16", "second": "bf16"})])
+def test_all_parts_of_a_long_vector_have_the_same_weights(topology, settings, formats):
+    """The nodes move by 1, 2 and 4 in each step, and do 20, 20 and 5 steps. The harmonic mean of these is 10."""
+    simulation = simulate(rounds=1, topology=topology, **settings)
+
+    def work(swarm, rank):
+        x = np.zeros(600_000, np.float32)
+        node = p2popt.Node(swarm, x, layers={"first": (300_000,), "second": (300_000,)}, formats=formats)
+        while node.next():
+            while True:
+                simulation.sleep(SECONDS[rank])
+                x += 2**rank
+                if node.local_step():
+                    break
+        return x.min(), x.max()
+
+    assert np.ravel(simulation.run(work)) == pytest.approx(10 * (1 + 2 + 4) / 3, rel=0.01 if formats else 1e-6)

@@ -104,3 +104,8 @@ def test_a_wrong_time_is_refused(every, settings, message):
     simulation = p2popt.simulate(3, **settings)
     with pytest.raises(p2popt.Error, match=message):
         simulation.run(lambda swarm, _rank: Site(simulation, swarm, every=every, lr=0.1).step())
+
+
+def test_data_parallel_has_no_local_steps():
+    with pytest.raises(p2popt.NotSupported, match="every"):
+        p2popt.torch.DataParallel(torch.nn.Linear(1, 1), p2popt.Swarm(2, rank=0, every="1s"))

@@ -49,6 +49,8 @@ def describe(swarm: Swarm) -> Swarm:
     if swarm["method"] == Swarm()["method"]:
         swarm = swarm.with_defaults(compressor=_COMPRESSOR)
     chosen = swarm.with_defaults(method="sgd", topology="complete")
+    if float(swarm["every"]) > 0:
+        raise NotSupported(f"every {swarm['every']} s: DataParallel has no local steps: use p2popt.torch.Optimizer")
     for key, allowed in ("method", "sgd"), ("topology", "complete"):
         if chosen[key] != allowed:
             raise NotSupported(
