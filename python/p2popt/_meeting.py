@@ -6,6 +6,7 @@ import socket
 import sys
 from typing import Any, Callable
 
+from . import _units
 from ._launch import Seat
 from ._library import ffi, lib, sized, text
 from .errors import InvalidArgument, check, new
@@ -53,7 +54,8 @@ def _settings(offer: Any) -> dict[str, str]:
     while option.key:
         value = text(lib.p2p_swarm_get(offer, option.key))
         if value != text(lib.p2p_swarm_get(defaults, option.key)):
-            settings[text(option.key)] = value
+            is_time = option.type == lib.P2P_OPT_TIME
+            settings[text(option.key)] = _units.format(_units.TIME, float(value)) if is_time else value
         option += 1
     return settings
 
