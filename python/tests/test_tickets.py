@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 import p2popt
-from processes import PATIENCE
+from processes import PATIENCE, free_ports
 
 SETTINGS = dict(method="sgd:step=0.5", topology="complete", rounds=60)
 
@@ -69,7 +69,8 @@ def test_mistakes_have_one_line():
 
 
 def test_the_tool_invites_for_a_program(pool, tmp_path):
-    command = [os.environ["P2POPT"], "invite", "--nodes", "2", "--yes", "--host", "127.0.0.1", "--output", tmp_path]
+    command = [os.environ["P2POPT"], "invite", "--nodes", "2", "--yes", "--output", tmp_path]
+    command += ["--host", f"127.0.0.1:{free_ports(1)[0]}"]
     command += [f"--{key}={value}" for key, value in {**SETTINGS, "connect-timeout": PATIENCE}.items()]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as tool:
         guest = p2popt.Swarm.join(tool.stdout.readline(), agree=True)

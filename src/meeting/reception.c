@@ -241,7 +241,8 @@ watch_door(reception *self)
         return;
     self->swept = p2pi_clock();
     self->refusals = 0;
-    self->is_flooded = p2pi_door_sweep(self->door, belongs_to_guest, self) > FLOOD + self->list.nodes;
+    self->is_flooded =
+        p2pi_door_sweep(self->door, belongs_to_guest, self) > (was_flooded ? 0 : FLOOD) + self->list.nodes;
     if (self->is_flooded && !was_flooded)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING,
                          "strangers flood %s: their connections are closed, and the invitation goes on",

@@ -8,6 +8,8 @@ pooled_fit() { python3 "$SRCDIR/tests/swarm/sites/pooled_fit.py" "$@"; }
 pooled_fit write || exit 99
 here="--host 127.0.0.1" via=
 
+# For a site that restarts. Another suite could take a default port in the meantime.
+free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
 scene() { mkdir "$work/$1" && cd "$work/$1" && cp -R ../0 ../1 ../2 . && : >tickets; }
 # start NAME FOLDER COMMAND...: $pidNAME is its process.
 start() {
@@ -71,6 +73,13 @@ secrets_stay() {
 }
 check "each secret key is in one private file" secrets_stay
 
+folder_is_kept() {
+    cp -R 1/mine-model before && ! p2popt join "$(ticket 1)" 1/mine.csv --yes --output 1/mine-model 2>err &&
+        said err "swarm.yaml exists" && ! p2popt join p2popt1 1/mine.csv --yes --output 1/mine-model --force &&
+        diff -r before 1/mine-model
+}
+check "a failed meeting keeps the folder of an earlier swarm, also with --force" folder_is_kept
+
 mistakes() {
     scene mistakes && ! p2popt invite --nodes 3 0/mine.csv --label outcome 2>err </dev/null &&
         is "$(wc -l <err)" 1 lines && said err "there is no terminal for the questions" || return 1
@@ -82,6 +91,8 @@ mistakes() {
         refused 2 "this is no ticket" 1/mine.csv && refused 2 "incomplete or altered" "${line%?}" 1/mine.csv &&
         refused 2 "incomplete or altered" "$(echo "$line" | sed 's/./&a/30; s/.$//')" 1/mine.csv &&
         refused 2 "for a site with a table" "$line" && refused 1 "absent.csv: cannot be read" "$line" absent.csv &&
+        refused 2 "--web does nothing without a table" "$line" --web &&
+        ! p2popt join "$line" 1/mine.csv --yes --output 0/mine-model 2>err && said err "another site is using" &&
         refused 2 "--log-level" "$line" 1/mine.csv --log-level loud &&
         refused 1 "is no address of this machine" "$line" 1/mine.csv --host 203.0.113.9 &&
         ! p2popt join "$line" 1/mine.csv 2>err </dev/null && said err "there is no terminal" &&
@@ -115,7 +126,7 @@ while True:
     if held[-1].fileno() % 2:
         held[-1].send(b"GET / HTTP/1.0\r\n\r\n")
     time.sleep(0.02)' "$(port_of "$(ticket 1)")"
-    logs 0 "strangers flood" && join 2 3 && join 1 5 --force && has_pooled_fit && is "$(grep -c flood 0.log)" 1 warnings
+    logs 0 "strangers flood" && join 2 3 && join 1 5 && has_pooled_fit && is "$(grep -c flood 0.log)" 1 warnings
 }
 check "the invitation goes on during a flood, and gives the pooled fit" flood
 kill $pidflood 2>/dev/null
@@ -137,8 +148,8 @@ restart() {
     scene restart && printf '1 0\n0 2\n' >0/net.edges &&
         invite --nodes 3 $here --topology file:net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
             --report-every 50 --round-timeout 2 --allow-unmasked --allow-missing --control control &&
-        join 1 1 --allow-unmasked --allow-missing && join 2 2 --allow-unmasked --allow-missing && together &&
-        said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "runs already" "$(ticket 1)" 1/mine.csv || return 1
+        join 1 1 --allow-unmasked --allow-missing && join 2 2 --allow-unmasked --allow-missing $here:"$(free_port)" &&
+        together && said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "runs already" "$(ticket 1)" 1/mine.csv || return 1
     kill -9 $pid2 && ends $pid2 60 && start 2 2 sh -c "exec $(sed -n 's/.*to restart this site: //p' 2.log)" && together &&
         p2popt stop 0/control && exits 0 0 && exits 1 0 && exits 2 0
 }
@@ -157,7 +168,8 @@ consent() {
 check "a yes on the terminal is the consent to a run without masks, and --yes is not" consent
 
 late_start() {
-    scene late && invite --nodes 3 $here && join 1 1 && join 2 2 --dry-run && exits 2 0 && [ ! -s 2/mine-model/sent.jsonl ] &&
+    scene late && invite --nodes 3 $here && join 1 1 && join 2 2 --dry-run $here:"$(free_port)" && exits 2 0 &&
+        [ ! -s 2/mine-model/sent.jsonl ] &&
         mv 2.log dry.log && start 2 2 sh -c "exec $(sed -n 's/.*to start this site: //p' dry.log)" && exits 2 0 &&
         exits 0 0 && pooled_fit check 2/mine-model/coefficients.csv
 }
@@ -170,7 +182,6 @@ hidden_guests() {
 }
 check "the method is chosen for the endpoints of all sites" hidden_guests
 
-free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
 at_relay() {
     scene relay && port=$(free_port) && start relay . twist3 transitrelay --port="tcp:$port:interface=127.0.0.1" &&
         logs relay "starting on" && invite --nodes 3 --relay "127.0.0.1:$port" && join 1 1 && logs 0 "has agreed" &&

@@ -55,8 +55,8 @@ print_ticket(void *user, size_t rank, const char *ticket)
     dialogue_interrupt();
     terminal_line(stderr, "p2popt invite: ticket for node %zu, valid for %s. Its site runs: p2popt join TICKET%s",
                   rank, p2p_quantity_format(P2P_TIME, p->site.meeting.lifetime).s, p->has_table ? " FILE" : "");
-    fprintf(out, "%s\n", ticket);
-    fflush(out);
+    if (fprintf(out, "%s\n", ticket) < 0 || fflush(out) != 0)
+        fprintf(stderr, "%s\n", ticket);
 }
 
 static p2p_status
@@ -134,10 +134,11 @@ take_table(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
         exit(command_failure(&p->cmd, p2p_fail(P2P_EIO, "%s: cannot be read: %s", argv[optind], strerror(errno))));
     short_form_take(&p->cmd, &p->table, argc, argv, swarm, NULL);
     if (!(p->has_table = *p2p_swarm_get(swarm, "data") != '\0')) {
-        if (swarm_arguments_given("problem") || p->site.site.dry_run || p->choice.links_given ||
+        if (swarm_arguments_given("problem") || p->choice.links_given ||
             (p->choice.step != NULL && p->choice.method == NULL))
             exit(command_usage_error(&p->cmd,
                                      "the table of this site is missing: expected FILE --label COLUMN, or --data"));
+        site_meeting_expect_no_node(&p->site);
         return;
     }
     if (!swarm_arguments_given("shard"))

@@ -68,6 +68,8 @@ join_with_ticket(site_meeting *site, int argc, char **argv)
         site->meeting.data = table.path.s;
     }
     command_no_operands(&join_command, argc, argv);
+    if (site->meeting.data == NULL)
+        site_meeting_expect_no_node(site);
     site_meeting_begin(site, site->meeting.data != NULL ? table.output : "site", from_stdin);
     status = site_meeting_end(site, &swarm, p2p_swarm_join(&swarm, ticket, &site->meeting));
     sodium_memzero(ticket, sizeof ticket);

@@ -1,13 +1,16 @@
 #include "meet/site_folder.h"
 
-#include "common/certificate.h"
 #include "common/output_file.h"
+#include "os_descriptor.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+enum { SITE_LOCK = 1 << 30 }; /* the byte after those that folder_lock.c locks */
 
 p2p_status
 site_folder_name(site_folder *self, const char *path)
@@ -31,26 +34,23 @@ has_file(const site_folder *self, const char *name)
     return access(path, F_OK) == 0;
 }
 
-/* The certificate keeps a second site out of the folder. */
+/* The descriptor stays open, because it holds the lock. */
 p2p_status
-site_folder_claim(const site_folder *self, const char *name, p2p_identity *identity)
+site_folder_claim(const site_folder *self)
 {
     static const char *const files[] = { "swarm.yaml", "site.cert", "model.json" };
     p2p_status st;
+    int fd;
 
     for (size_t i = 0; i < sizeof files / sizeof *files && !command_is_forced(); i++)
         if (has_file(self, files[i]))
             return p2p_fail(P2P_EIO, "%s/%s exists: name another folder with --output, or replace it with --force",
                             self->path, files[i]);
-    if ((st = output_folder(self->path)) != P2P_OK || (st = certificate_new(identity)) != P2P_OK)
+    if ((st = output_folder(self->path)) != P2P_OK)
         return st;
-    return certificate_write(self->certificate, name != NULL ? name : "site", identity, command_is_forced());
-}
-
-void
-site_folder_release(const site_folder *self)
-{
-    certificate_remove(self->certificate);
+    if ((fd = open(self->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) >= 0 && p2pi_os_lock_range(fd, SITE_LOCK, 1))
+        return p2p_fail(P2P_EIO, "%s: another site is using this folder: name another one with --output", self->path);
+    return P2P_OK;
 }
 
 /* ---- later generations */

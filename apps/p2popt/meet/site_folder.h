@@ -14,10 +14,8 @@ typedef struct {
 /** Name the files. P2P_EINVAL: the path is too long. */
 p2p_status site_folder_name(site_folder *self, const char *path);
 
-/** Make the folder, and write a new key pair into it. P2P_EIO, also for an earlier swarm or result without --force. */
-p2p_status site_folder_claim(const site_folder *self, const char *name, p2p_identity *identity);
-/** Remove the key pair after a meeting has failed. */
-void site_folder_release(const site_folder *self);
+/** Make the folder, and lock it until the process ends. P2P_EIO, also for an earlier swarm or result without --force. */
+p2p_status site_folder_claim(const site_folder *self);
 
 /** Record the working directory and the options of the node for later generations. It takes `options`. P2P_EIO. */
 p2p_status site_folder_record(const site_folder *self, json_t *options);

@@ -1,6 +1,7 @@
 #include "meet/site_meeting.h"
 
 #include "commands.h"
+#include "common/certificate.h"
 #include "common/json_output.h"
 #include "common/progress.h"
 #include "common/shell_word.h"
@@ -137,6 +138,15 @@ lasting_options(const site_meeting *self)
     return options;
 }
 
+void
+site_meeting_expect_no_node(const site_meeting *self)
+{
+    for (size_t i = 0; i < self->word_count; i += 2)
+        if (strcmp(self->words[i], "listen") != 0)
+            exit(command_usage_error(
+                self->cmd, "--%s does nothing without a table, because no node runs: expected FILE", self->words[i]));
+}
+
 /* ---- the meeting */
 
 static void
@@ -200,6 +210,7 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
     st = saving_prepare(&self->saving, &(p2p_node_config){ 0 });
     saving_clear(&self->saving);
     handle_signals(on_signal);
+    signal(SIGPIPE, SIG_IGN); /* a script may read only the first tickets */
     if (st != P2P_OK)
         exit(command_failure(self->cmd, st));
     self->review.folder = self->folder.path;
@@ -217,14 +228,19 @@ site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
     p2p_status st = site_folder_name(&self->folder, self->output != NULL ? self->output : folder);
 
     site_meeting_open(self, stdin_is_used);
-    if (st != P2P_OK || (st = site_folder_claim(&self->folder, self->meeting.name, &self->identity)) != P2P_OK)
+    if (st != P2P_OK || (st = site_folder_claim(&self->folder)) != P2P_OK ||
+        (st = certificate_new(&self->identity)) != P2P_OK)
         exit(command_failure(self->cmd, st));
 }
 
+/* A failed meeting writes nothing, so it cannot cost the key of an earlier swarm. */
 static p2p_status
 write_folder(const site_meeting *self, const p2p_swarm *swarm)
 {
-    p2p_status st = self->previous != NULL ? site_folder_archive(&self->folder, self->previous) : P2P_OK;
+    const char *name = self->meeting.name != NULL ? self->meeting.name : "site";
+    p2p_status st = self->previous != NULL
+                        ? site_folder_archive(&self->folder, self->previous)
+                        : certificate_write(self->folder.certificate, name, &self->identity, command_is_forced());
 
     if (st == P2P_OK && (st = p2p_swarm_write(swarm, self->folder.description)) == P2P_OK)
         st = site_folder_record(&self->folder, lasting_options(self));
@@ -234,17 +250,13 @@ write_folder(const site_meeting *self, const p2p_swarm *swarm)
 int
 site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status)
 {
-    p2p_identity_clear(&self->identity);
     dialogue_interrupt();
     if (status == P2P_OK)
         status = write_folder(self, *swarm);
+    p2p_identity_clear(&self->identity);
     p2p_swarm_destroy(swarm);
     handle_signals(SIG_DFL);
-    if (status == P2P_OK)
-        return EXIT_OK;
-    if (self->previous == NULL)
-        site_folder_release(&self->folder);
-    return command_failure(self->cmd, status);
+    return status == P2P_OK ? EXIT_OK : command_failure(self->cmd, status);
 }
 
 /* ---- after the meeting */

@@ -72,6 +72,8 @@ typedef struct {
 
 /** Returns 1 if the option is one of MEETING_OPTIONS. A wrong argument ends the process. */
 int site_meeting_take(site_meeting *self, int opt, int argc, char **argv);
+/** Call this if the site has no table. An option for the node then ends the process. */
+void site_meeting_expect_no_node(const site_meeting *self);
 
 /** Take an option of an earlier command for the node, unless it is given again. The texts are borrowed. */
 void site_meeting_default(site_meeting *self, const char *name, const char *argument);
@@ -91,7 +93,7 @@ void site_meeting_open(site_meeting *self, int stdin_is_used);
  */
 void site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used);
 
-/** Write the description after a meeting, and destroy it. After a failure, remove a new key. Returns an exit status. */
+/** Write the folder if the meeting has succeeded, and destroy the description. Returns an exit status. */
 int site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status);
 
 /** Print the command that restarts the node, and run the node. Returns an exit status. */
