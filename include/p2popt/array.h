@@ -30,6 +30,7 @@ P2P_API p2p_status p2p_array_read(p2p_array *out, const char *path);
 /** Write one vector (axes 1) or matrix; the file appears whole or not at all. P2P_EIO. */
 P2P_API p2p_status p2p_array_write(const p2p_array *array, const char *path);
 
+/** Free the data of an array from p2p_array_read. */
 P2P_API void p2p_array_clear(p2p_array *self);
 
 #ifdef __cplusplus

@@ -4,6 +4,7 @@
 
 #include <p2popt/swarm.h>
 
+/** The name, the endpoint and the public keys of a node. */
 typedef struct {
     char name[P2P_NAME_MAX]; /* "": none */
     char endpoint[256];      /* as for p2p_swarm_add, but never ipc:// */

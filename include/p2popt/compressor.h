@@ -69,10 +69,12 @@ typedef struct p2p_compressor p2p_compressor;
  * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the message lists what is allowed); P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_compressor_new(p2p_compressor **out, const char *spec, const p2p_shape *shape);
+/** Free the compressor, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_compressor_destroy(p2p_compressor **self);
 
 /** Canonical spec text with every option that is not its default; owned by self. */
 P2P_API const char *p2p_compressor_spec(const p2p_compressor *self);
+/** Get the traits and the error bounds of the compressor. The result belongs to self. */
 P2P_API const p2p_compressor_constants *p2p_compressor_constants_of(const p2p_compressor *self);
 
 /**
@@ -130,14 +132,22 @@ P2P_API p2p_status p2p_compressor_axpy(p2p_compressor *self, const p2p_env *env,
 /** Whether decode would accept the bytes; touches no output. */
 P2P_API p2p_status p2p_compressor_check(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len);
 
-/**
- * Lean bytes to the self-describing frame and back (files, tools). A frame has at most p2p_compressor_frame_extra
- * bytes more than its lean form, never fewer; cap is at least len plus that for frame, len for unframe (else
- * P2P_ENOSPC). P2P_EPROTO for bytes that decode would refuse, and for frames of another configuration.
- */
+/** Returns the maximum number of bytes by which a frame is longer than its lean form. A frame is never shorter. */
 P2P_API size_t p2p_compressor_frame_extra(const p2p_compressor *self);
+/**
+ * Convert lean bytes to the self-describing frame, for files and tools.
+ *
+ * @param cap bytes of buf, at least len plus p2p_compressor_frame_extra.
+ * @return P2P_OK; P2P_ENOSPC: cap is too small; P2P_EPROTO: p2p_compressor_decode would refuse the bytes.
+ */
 P2P_API p2p_status p2p_compressor_frame(p2p_compressor *self, const p2p_env *env, const uint8_t *lean, size_t len,
                                         uint8_t *buf, size_t cap, size_t *frame_len);
+/**
+ * Convert a frame of p2p_compressor_frame back to lean bytes.
+ *
+ * @param cap bytes of buf, at least len.
+ * @return P2P_OK; P2P_ENOSPC: cap is too small; P2P_EPROTO: the frame is invalid, or has another configuration.
+ */
 P2P_API p2p_status p2p_compressor_unframe(p2p_compressor *self, const p2p_env *env, const uint8_t *frame, size_t len,
                                           uint8_t *buf, size_t cap, size_t *lean_len);
 

@@ -105,7 +105,7 @@ P2P_API p2p_status p2p_data_validation(const p2p_data *whole, const char *rule, 
 
 /**
  * From memory: rows x features row-major doubles, and one label for each row. Both are copied.
- * Rows for p2p_model_predict need no labels: with NULL, here and below, all labels are NaN.
+ * Rows for p2p_model_predict need no labels: with NULL, all labels are NaN.
  */
 P2P_API p2p_status p2p_data_from_dense(p2p_data **out, size_t rows, size_t features, const double *a,
                                        const double *labels);
@@ -114,19 +114,23 @@ P2P_API p2p_status p2p_data_from_dense(p2p_data **out, size_t rows, size_t featu
  *
  * @param starts  rows + 1 offsets, from 0.
  * @param columns the feature of each entry, from 0, in ascending order within a row.
+ * @param labels  as for p2p_data_from_dense.
  * @return P2P_OK; P2P_EINVAL: an offset or a feature is invalid, or a number is not finite; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_data_from_sparse(p2p_data **out, size_t rows, size_t features, const size_t *starts,
                                         const uint32_t *columns, const double *values, const double *labels);
+/** Free the data set, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_data_destroy(p2p_data **self);
 
+/** Returns the number of rows in this shard. */
 P2P_API size_t p2p_data_rows(const p2p_data *self);
+/** Returns the number of features of a row. */
 P2P_API size_t p2p_data_features(const p2p_data *self);
 /** The labels as they are in the file. Problems map them: two classes to -1 and +1, more to 0 .. K-1. */
 P2P_API const double *p2p_data_labels(const p2p_data *self);
 /** Number of values in the column of the shard rule `column`, if the set has all rows of its file. Else 0. */
 P2P_API size_t p2p_data_sites(const p2p_data *self);
-/** The columns of the set. The schema and the texts below belong to the set. */
+/** The columns of the set. The schema belongs to the set, as do the texts that other functions return. */
 P2P_API const p2p_schema *p2p_data_schema(const p2p_data *self);
 /** The file in one line: `3 classes in column "kind" (last), 4 features, 150 rows, header, comma`. "": no file. */
 P2P_API const char *p2p_data_summary(const p2p_data *self);

@@ -11,6 +11,7 @@
 extern "C" {
 #endif
 
+/** The states of a neighbour. */
 typedef enum {
     P2P_NEIGHBOUR_CONNECTING, /* before the handshake, or while the edge is restored */
     P2P_NEIGHBOUR_LIVE,       /* takes part in the rounds */
@@ -19,11 +20,12 @@ typedef enum {
     P2P_NEIGHBOUR_GONE        /* has ended its run */
 } p2p_neighbour_state;
 
-/** "connecting", "live", "absent", "refused", "gone". */
+/** Returns the name of a state: "connecting", "live", "absent", "refused", "gone". */
 P2P_API const char *p2p_neighbour_state_name(p2p_neighbour_state state);
 
 enum { P2P_WHY_MAX = 200 };
 
+/** The state of the edge to one neighbour, from p2p_node_health. */
 typedef struct p2p_neighbour {
     size_t size; /* sizeof(p2p_neighbour); the program sets it in the first entry of an array */
     uint32_t rank;
@@ -39,6 +41,7 @@ typedef struct p2p_neighbour {
     p2p_share use;                /* of its vectors, as in p2p_report; NaN: there is none */
 } p2p_neighbour;
 
+/** The state of a running node, from p2p_node_health. */
 typedef struct p2p_health {
     size_t size; /* sizeof(p2p_health), set by the program */
     size_t rank, neighbours;

@@ -26,6 +26,7 @@ P2P_API void p2p_random_signs(p2p_random *r, double factor, size_t n, double *x)
  * @param work  scratch memory of at least p2p_largest_work(x.dim) bytes, aligned as by malloc.
  */
 P2P_API void p2p_largest(p2p_vec x, size_t k, uint32_t *index, void *work);
+/** Returns the bytes of scratch memory that p2p_largest needs for dim entries. */
 P2P_API size_t p2p_largest_work(size_t dim);
 
 /** Formulas for p2p_map, entry by entry. */

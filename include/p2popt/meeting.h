@@ -103,6 +103,7 @@ P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeti
  */
 P2P_API p2p_status p2p_swarm_follow(p2p_swarm **out, p2p_meeting *meeting);
 
+/** The text of p2p_swarm_code. */
 typedef struct {
     char s[32];
 } p2p_code;

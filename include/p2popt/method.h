@@ -30,6 +30,7 @@ extern "C" {
 /** In the place of a compressor: the swarm names none, and the method compresses as its own options say. */
 #define P2P_COMPRESSOR_AUTO "auto"
 
+/** A group operation of a method, from p2p_open. The node owns it. */
 typedef struct p2p_collective p2p_collective;
 
 /**
@@ -273,6 +274,7 @@ typedef struct {
     double exponent;
 } p2p_power;
 
+/** The settings of a collective, for p2p_open. */
 typedef struct {
     size_t size;      /* sizeof(p2p_collective_config); 0: it ends with `power` */
     const char *name; /* name of its state in checkpoints */
@@ -443,6 +445,8 @@ P2P_API p2p_status p2p_prox(p2p_context *m, double step, p2p_vec x);
 P2P_API int p2p_coin(const p2p_context *m, uint32_t node, unsigned word, double p);
 /** Show a warning to the user, once. */
 P2P_API void p2p_warn(p2p_context *m, const char *format, ...) P2P_PRINTF(2, 3);
+
+/* ---- registration */
 
 /**
  * Register a method of the program, before any node is created. The table is copied. Its texts, options and

@@ -14,10 +14,12 @@
 extern "C" {
 #endif
 
+/** A trained model. Threads may share it. */
 typedef struct p2p_model p2p_model;
 
 /* ---- making, writing and reading */
 
+/** Whether a run has met its tolerance. */
 typedef enum { P2P_TOLERANCE_NONE, P2P_TOLERANCE_REACHED, P2P_TOLERANCE_MISSED } p2p_tolerance_state;
 
 /** The run that has found a solution. The file records it. */
@@ -68,11 +70,12 @@ P2P_API p2p_status p2p_model_new(p2p_model **out, const p2p_problem *problem, co
  */
 P2P_API p2p_status p2p_model_write(const p2p_model *self, const char *path);
 /**
- * Read such files. They need not be trusted: the arrays of the result are finite, and fit its schema.
+ * Read the files of p2p_model_write. They need not be trusted: the arrays of the result are finite, and fit its schema.
  *
  * @return P2P_OK; P2P_EIO; P2P_EPARSE; P2P_ENOTSUP: the kind is P2P_MODEL_NONE; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_model_read(p2p_model **out, const char *path);
+/** Free the model, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_model_destroy(p2p_model **self);
 
 /* ---- the content */
@@ -86,6 +89,7 @@ typedef enum {
     P2P_MODEL_RVFL    /* see p2popt-problems(7). Arrays: keys (features x hidden), low, high, kappa, W */
 } p2p_model_kind;
 
+/** The content of a model, from p2p_model_describe. */
 typedef struct {
     size_t size; /* sizeof(p2p_model_info) of the library */
     p2p_model_kind kind;
@@ -105,12 +109,12 @@ typedef struct {
     p2p_end end; /* of the training; P2P_END_NONE: unknown */
 } p2p_model_info;
 
-/** The result and everything that it points to belong to self. */
+/** Get the content of a model. The result and everything that it points to belong to self. */
 P2P_API const p2p_model_info *p2p_model_describe(const p2p_model *self);
 
 /* ---- predictions */
 
-/** Matrices are row-major, with a row for each row of the data. */
+/** The result of p2p_model_predict. Matrices are row-major, with a row for each row of the data. */
 typedef struct {
     size_t size; /* sizeof(p2p_prediction) of the library */
     size_t rows;
@@ -142,6 +146,7 @@ P2P_API p2p_status p2p_model_read_rows(const p2p_model *self, const char *path, 
  *         P2P_MODEL_NONE; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **out);
+/** Free the prediction, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_prediction_destroy(p2p_prediction **self);
 
 #ifdef __cplusplus

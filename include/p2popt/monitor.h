@@ -13,6 +13,7 @@
 extern "C" {
 #endif
 
+/** A monitor of a run. One thread at a time may use it. */
 typedef struct p2p_monitor p2p_monitor;
 
 /** A round that all running nodes have reported. A number is NaN if it is unknown. */
@@ -35,6 +36,7 @@ typedef struct {
 /** Called for each complete round, in ascending order. It must not call p2p_monitor_report. */
 typedef void p2p_monitor_fn(void *user, const p2p_round_figures *figures);
 
+/** The settings of a monitor, for p2p_monitor_new. */
 typedef struct {
     size_t size; /* sizeof(p2p_monitor_config) */
     size_t nodes, dim;
@@ -45,8 +47,9 @@ typedef struct {
     void *user;
 } p2p_monitor_config;
 
-/** P2P_EINVAL: nodes or dim is 0, or the objective has another dimension; P2P_ENOMEM. */
+/** Make a monitor. P2P_EINVAL: nodes or dim is 0, or the objective has another dimension; P2P_ENOMEM. */
 P2P_API p2p_status p2p_monitor_new(p2p_monitor **out, const p2p_monitor_config *config);
+/** Free the monitor, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_monitor_destroy(p2p_monitor **self);
 
 /**

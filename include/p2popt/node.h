@@ -31,6 +31,7 @@
 extern "C" {
 #endif
 
+/** One node of a swarm. */
 typedef struct p2p_node p2p_node;
 
 /** The CURVE key pair of a node, as strings of Z85. */
@@ -80,7 +81,7 @@ typedef enum {
     P2P_EVENT_GRADIENT /* own loop: compute the gradient at x. This event comes once for each gradient */
 } p2p_event_kind;
 
-/** The program sets `size`; p2p_node_step sets the other members. */
+/** An event of a node. The program sets `size`; p2p_node_step sets the other members. */
 typedef struct {
     size_t size; /* sizeof(p2p_event) */
     p2p_event_kind kind;
@@ -121,6 +122,10 @@ typedef struct {
     double smoothness, convexity; /* L_i and mu; 0: unknown. step=auto needs L_i */
     int game;                     /* 1: g is a monotone operator, as with P2P_PROBLEM_GAME */
     int common_kept;              /* 1: the kept data belong to x_0, so all nodes start with those of one node */
+    /** The set or regulariser, as in p2p_problem_vt. x_0 becomes the nearest point of the set. NULL: none. */
+    const char *set;
+    /** Bounds for each entry of x, as in p2p_problem_vt. They are copied, and also apply to x_0. NULL: none. */
+    const double *lower, *upper;
 } p2p_own_loop;
 
 #define P2P_STILL_ABSENT UINT32_MAX
@@ -227,7 +232,10 @@ enum {
     P2P_RESUME_IF_ANY = 2 /* as P2P_RESUME, but begin at round 0 if there is no checkpoint */
 };
 
-/** Set all bytes to 0, then fill the members that you need. Members that an older program lacks count as 0. */
+/**
+ * The settings of one node. Set all bytes to 0, then fill the members that you need. Members that an older program
+ * lacks count as 0.
+ */
 typedef struct {
     size_t size;                  /* sizeof(p2p_node_config) */
     p2p_swarm *swarm;             /* borrowed until the node is destroyed */
@@ -521,6 +529,7 @@ P2P_API p2p_status p2p_node_admit(p2p_node *self, p2p_swarm *swarm);
  * Its data is NULL before the first round. It stays NULL if the run fails or is stopped before that.
  */
 P2P_API p2p_view p2p_node_solution(const p2p_node *self);
+/** Returns the reason why the run has ended. P2P_END_NONE: it has not ended. */
 P2P_API p2p_end p2p_node_end(const p2p_node *self);
 
 /**

@@ -15,6 +15,7 @@
 extern "C" {
 #endif
 
+/** The objective of a whole swarm on one machine. */
 typedef struct p2p_objective p2p_objective;
 
 /**
@@ -32,6 +33,7 @@ P2P_API p2p_status p2p_objective_new(p2p_objective **out, const char *problem, c
  * @return P2P_OK; P2P_EINVAL: nodes is 0, a type is not P2P_F64, or the dimensions differ; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_objective_from_problems(p2p_objective **out, p2p_problem *const *problems, size_t nodes);
+/** Free the objective, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_objective_destroy(p2p_objective **self);
 
 /**
@@ -45,6 +47,7 @@ P2P_API p2p_status p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swa
 /** Leave the f_i of a failed or Byzantine node out of the mean. The objective forgets its solution. */
 P2P_API void p2p_objective_exclude(p2p_objective *self, size_t rank);
 
+/** Returns the number of entries of a point x. */
 P2P_API size_t p2p_objective_dim(const p2p_objective *self);
 /**
  * The problems of all nodes, owned by self: first those of the mean in the order of rank, then the excluded ones.
@@ -74,6 +77,7 @@ P2P_API void p2p_objective_validate(p2p_objective *self, const double *x, double
  */
 typedef p2p_status p2p_solver_fn(void *user, uint32_t iterations, double residual);
 
+/** The limits and the callback of p2p_objective_solve. */
 typedef struct {
     size_t size;                /* sizeof(p2p_solver_config) */
     uint32_t iterations;        /* maximum number; 0: that of the algorithm */
@@ -82,7 +86,7 @@ typedef struct {
     void *user;
 } p2p_solver_config;
 
-/** The program sets `size`. */
+/** The result of p2p_objective_solve. The program sets `size`. */
 typedef struct {
     size_t size; /* sizeof(p2p_solver_result) */
     uint32_t iterations;
@@ -111,6 +115,7 @@ P2P_API p2p_status p2p_objective_solve(p2p_objective *self, const p2p_solver_con
 
 /* ---- the distance from the solution, which a p2p_monitor reports as `gap` */
 
+/** The measures of the distance from the solution. */
 typedef enum {
     P2P_GAP_SUBOPTIMALITY, /* a minimisation: f(x) - f*, or NaN without a solution */
     P2P_GAP_DUALITY,       /* a game on a bounded set: p2p_problem_duality_gap */
@@ -122,6 +127,7 @@ typedef enum {
 P2P_API p2p_status p2p_objective_set_solution(p2p_objective *self, const double *x);
 /** f*, the value at this solution. NaN: no solution is set, or the problem is a game. */
 P2P_API double p2p_objective_optimum(const p2p_objective *self);
+/** Returns the measure that the objective uses for the distance from the solution. */
 P2P_API p2p_gap_kind p2p_objective_gap_kind(const p2p_objective *self);
 
 #ifdef __cplusplus

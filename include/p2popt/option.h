@@ -101,7 +101,7 @@ typedef enum {
     P2P_FAMILY_COUNT
 } p2p_family;
 
-/** "method", "compressor", ...; NULL beyond the last. */
+/** Returns the name of a family: "method", "compressor", ...; NULL beyond the last. */
 P2P_API const char *p2p_family_name(p2p_family family);
 
 /** Entries of a family, in the order of its list file. NULL for an index past the last. Static storage. */

@@ -36,6 +36,7 @@ P2P_API p2p_status p2p_node_local_step(p2p_node *self, double size, int *due);
  */
 P2P_API int p2p_pace(p2p_context *m);
 
+/** A local step, from p2p_paced_step. */
 typedef struct {
     int last;        /* 1: the round has no further pass */
     double size;     /* 1, or the sum of the sizes that the program has reported */

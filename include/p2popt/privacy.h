@@ -24,7 +24,7 @@
 extern "C" {
 #endif
 
-/** The program sets `size`; p2p_node_disclose sets the other members. */
+/** The result of p2p_node_disclose. The program sets `size`; p2p_node_disclose sets the other members. */
 typedef struct {
     size_t size;       /* sizeof(p2p_disclosure) */
     char *text;        /* everything that would leave the site, as lines for people. The caller frees it */

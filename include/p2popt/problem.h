@@ -69,7 +69,8 @@ typedef struct {
     double smoothness, convexity; /* L_i and mu; 0: unknown, step=auto refuses an unknown L */
     /**
      * The set, the same at all nodes, in the words of p2popt-problems(7): "simplex", "(box:lo=0,hi=1)", or one for
-     * each layer, "simplex|ball:r=2". NULL: none. The text is not kept. Neighbours with different sets refuse each other.
+     * each of any number of layers, "simplex|ball:r=2". NULL: none. The text is not kept. Neighbours with different sets
+     * refuse each other.
      */
     const char *set;
     /**
@@ -87,6 +88,12 @@ typedef struct {
      * layers but the last bias, so that it cannot train.
      */
     p2p_status (*start)(void *user, p2p_vec x);
+    /**
+     * Bounds lower[k] <= x[k] <= upper[k], equal at all nodes. Each array has one double for each entry of x, and is
+     * copied. NULL, -INFINITY and INFINITY mean no bound. They exclude prox. With `set`, only entries under "none" or
+     * "l1" may have bounds.
+     */
+    const double *lower, *upper;
 } p2p_problem_vt;
 
 /** An oracle on local data. One thread at a time. */
@@ -107,20 +114,33 @@ typedef struct p2p_problem p2p_problem;
 P2P_API p2p_status p2p_problem_new(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type,
                                    size_t node, size_t nodes, uint64_t seed);
 
-/** A user's problem; the table is copied, its layers too; user is passed back unchanged. */
+/**
+ * Make a problem from the callbacks of a program.
+ *
+ * @param out   set to the new problem, owned by the caller; NULL on error.
+ * @param table is copied, with its layers and bounds.
+ * @param user  is passed to each callback.
+ * @return P2P_OK; P2P_EINVAL: a member of the table is missing or invalid; P2P_EPARSE: the set; P2P_ENOMEM.
+ */
 P2P_API p2p_status p2p_problem_callback(p2p_problem **out, const p2p_problem_vt *table, void *user, p2p_dtype type);
 /** Return self for one more owner, in the same thread. Each owner calls p2p_problem_destroy, and the last one frees it. */
 P2P_API p2p_problem *p2p_problem_share(p2p_problem *self);
+/** Give up a problem, and set the pointer to NULL. The last owner frees the problem. *self may be NULL. */
 P2P_API void p2p_problem_destroy(p2p_problem **self);
 
+/** Returns the number of entries of x, over all layers. */
 P2P_API size_t p2p_problem_dim(const p2p_problem *self);
+/** Returns the element type of the vectors that the oracles take and give. */
 P2P_API p2p_dtype p2p_problem_type(const p2p_problem *self);
+/** Returns the number of local samples. 0: the problem has no notion of a sample. */
 P2P_API size_t p2p_problem_samples(const p2p_problem *self);
+/** Returns the P2P_PROBLEM_* flags of the problem. */
 P2P_API unsigned p2p_problem_flags(const p2p_problem *self);
 /** The canonical spec. It includes the values that the options `weights` and `intercept` have taken for a table. */
 P2P_API const char *p2p_problem_spec(const p2p_problem *self);
 /** One line on how a classifier reads the labels, such as its positive class. "": it takes them as they are. */
 P2P_API const char *p2p_problem_notice(const p2p_problem *self);
+/** Get the layers of x, in the order of their offsets. The array belongs to self. */
 P2P_API void p2p_problem_layers(const p2p_problem *self, size_t *count, const p2p_layer **layers);
 
 /* ---- oracles. Vectors have the problem's dimension and type, sample indices lie below its samples, else P2P_EINVAL.
@@ -181,6 +201,8 @@ P2P_API p2p_status p2p_problem_regulariser(p2p_problem *self, p2p_view x, double
  * @return P2P_OK; P2P_ENOTSUP: no bounded set; P2P_EINVAL.
  */
 P2P_API p2p_status p2p_problem_duality_gap(p2p_problem *self, p2p_view z, p2p_view f, double *gap);
+
+/* ---- minibatches and checks */
 
 /** Minibatch rule: "replace" draws with replacement, "shuffle" walks permutations (spec: problems). */
 typedef struct {

@@ -20,8 +20,9 @@ typedef struct {
     double offset, spread;     /* 0 and 1 without scaling; spread > 0 */
 } p2p_column;
 
-/** Values of the data options `scale` and `missing`. */
+/** Values of the data option `scale`. */
 typedef enum { P2P_SCALE_NONE, P2P_SCALE_STANDARD, P2P_SCALE_RANGE } p2p_scale;
+/** Values of the data option `missing`. */
 typedef enum { P2P_MISSING_ERROR, P2P_MISSING_MEAN, P2P_MISSING_DROP } p2p_missing;
 
 /** The schema describes the rows of all nodes. A program may also fill one, for p2p_data_read_as. */

@@ -15,6 +15,7 @@
 extern "C" {
 #endif
 
+/** A simulated network with a virtual clock. */
 typedef struct p2p_simulator p2p_simulator;
 
 /**

@@ -49,6 +49,7 @@ typedef struct {
     double ratio, ratio_low, ratio_high; /* exp of estimate, low and high */
 } p2p_term;
 
+/** The table of coefficients of a regression. */
 typedef struct {
     size_t size;       /* sizeof(p2p_statistics) of the library */
     const char *model; /* such as "logistic regression" */

@@ -29,6 +29,7 @@ extern "C" {
     X(P2P_EDIVERGED, -10, "the iterates grew beyond any bound")                                                      \
     X(P2P_EUSER, -11, "a user callback failed")
 
+/** The result of a function that can fail: P2P_OK, or a negative code. libp2popt(3) lists the codes. */
 typedef enum {
 #define P2P_STATUS_ENUM(name, number, text) name = number,
     P2P_STATUS_MAP(P2P_STATUS_ENUM)

@@ -19,6 +19,7 @@
 extern "C" {
 #endif
 
+/** The description of a swarm. */
 typedef struct p2p_swarm p2p_swarm;
 
 /** An empty description with every default. */
@@ -37,6 +38,7 @@ P2P_API p2p_status p2p_swarm_to_text(const p2p_swarm *self, char **text);
 
 /** A new description with the keys of another one, and without nodes. It can be changed. P2P_ENOMEM. */
 P2P_API p2p_status p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from);
+/** Free the description, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_swarm_destroy(p2p_swarm **self);
 
 /** The keys of a description (method, compressor, topology, rounds, ...), with types, defaults, ranges, help. */
@@ -98,6 +100,7 @@ P2P_API p2p_status p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const c
 /** Name of a node, or NULL. */
 P2P_API const char *p2p_swarm_node_name(const p2p_swarm *self, size_t rank);
 
+/** The text of p2p_swarm_label. */
 typedef struct {
     char s[P2P_NAME_MAX + 32];
 } p2p_node_label;

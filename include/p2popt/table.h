@@ -10,6 +10,7 @@
 extern "C" {
 #endif
 
+/** The inputs and results of p2p_table_choose. */
 typedef struct {
     size_t size;         /* sizeof(p2p_table_choice) */
     const char *path;    /* as for p2p_data_read, but no pipe (p2p_data_buffer). Its options keep their values */

@@ -98,9 +98,12 @@ P2P_API p2p_status p2p_topology_from_edges(p2p_topology **out, size_t nodes, siz
  */
 P2P_API p2p_status p2p_topology_from_arcs(p2p_topology **out, size_t nodes, size_t count, const uint32_t *arcs);
 
+/** Free the topology, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_topology_destroy(p2p_topology **self);
 
+/** Returns the number of nodes. */
 P2P_API size_t p2p_topology_size(const p2p_topology *self);
+/** Returns the number of edges. Both directions of an edge count as one. */
 P2P_API size_t p2p_topology_edges(const p2p_topology *self);
 /** Whom the node may talk to; with a schedule, in any round: the weights are then those of no round in particular. */
 P2P_API p2p_neighbourhood p2p_topology_at(const p2p_topology *self, size_t node);
@@ -123,8 +126,9 @@ P2P_API void p2p_topology_round(const p2p_topology *self, size_t node, uint32_t 
 /** Name of a node from the file, or NULL. */
 P2P_API const char *p2p_topology_node_name(const p2p_topology *self, size_t node);
 
-/** Canonical texts of what it was made from ("torus:rows=2", "lazy:stay=0.25"), owned by self. */
+/** Returns the canonical spec of the graph, such as "torus:rows=2". It belongs to self. */
 P2P_API const char *p2p_topology_spec(const p2p_topology *self);
+/** Returns the canonical spec of the mixing rule, such as "lazy:stay=0.25". It belongs to self. */
 P2P_API const char *p2p_topology_mixing(const p2p_topology *self);
 
 /** What was changed on reading ("2 parallel edges merged"), or "". */

@@ -16,6 +16,7 @@ typedef enum {
     P2P_RATE  /* bytes per second */
 } p2p_quantity;
 
+/** The text of p2p_quantity_format. */
 typedef struct {
     char s[24];
 } p2p_quantity_text;

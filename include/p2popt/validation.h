@@ -25,6 +25,7 @@ typedef struct {
     double loss; /* mean over all rows for training, each under the fit without its fold */
 } p2p_penalty_trial;
 
+/** The results of a validation across sites. */
 typedef struct p2p_validation {
     size_t size; /* sizeof(p2p_validation) of the library */
 

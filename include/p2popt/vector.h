@@ -29,7 +29,7 @@ typedef struct {
 /** Bytes of one entry: 4 or 8. */
 P2P_API size_t p2p_dtype_size(p2p_dtype type);
 
-/** "f32" or "f64". */
+/** Returns the name of a type: "f32" or "f64". */
 P2P_API const char *p2p_dtype_name(p2p_dtype type);
 
 /** The same vector, read only. */
@@ -40,13 +40,17 @@ p2p_view_of(p2p_vec v)
     return view;
 }
 
-/* Kernels. All operands of one call have one dim and one type and do not overlap unless they are
+/* ---- kernels. All operands of one call have one dim and one type and do not overlap unless they are
  * the same vector. Sums are accumulated in double. O(dim), no allocation, safe from any thread.
  * If dims or types differ, every entry of the result is NaN, and p2p_last_error has the reason. */
 
+/** Set all entries of y to 0. */
 P2P_API void p2p_vec_zero(p2p_vec y);
+/** Set all entries of y to a. */
 P2P_API void p2p_vec_fill(p2p_vec y, double a);
+/** y = x */
 P2P_API void p2p_vec_copy(p2p_vec y, p2p_view x);
+/** y = a y */
 P2P_API void p2p_vec_scale(p2p_vec y, double a);
 /** y += a x */
 P2P_API void p2p_vec_axpy(p2p_vec y, double a, p2p_view x);
@@ -58,9 +62,13 @@ P2P_API void p2p_vec_combine(p2p_vec z, double a, p2p_view x, double b, p2p_view
 P2P_API void p2p_vec_combine3(p2p_vec z, double a, p2p_view x, double b, p2p_view y, double c, p2p_view w);
 /** z = x - y; z may be x or y */
 P2P_API void p2p_vec_sub(p2p_vec z, p2p_view x, p2p_view y);
+/** Returns the inner product x'y. */
 P2P_API double p2p_vec_dot(p2p_view x, p2p_view y);
+/** Returns the Euclidean norm ||x||_2. */
 P2P_API double p2p_vec_norm2(p2p_view x);
+/** Returns ||x||_1, the sum of the magnitudes of the entries. */
 P2P_API double p2p_vec_norm1(p2p_view x);
+/** Returns the largest magnitude of an entry. */
 P2P_API double p2p_vec_norminf(p2p_view x);
 /** ||x - y||_2 */
 P2P_API double p2p_vec_distance(p2p_view x, p2p_view y);
@@ -68,9 +76,12 @@ P2P_API double p2p_vec_distance(p2p_view x, p2p_view y);
 P2P_API size_t p2p_vec_first_nonfinite(p2p_view x);
 /** Entry i as a double. */
 P2P_API double p2p_vec_get(p2p_view x, size_t i);
+/** Set entry i, from 0, to a value. It is rounded to the type of y. */
 P2P_API void p2p_vec_set(p2p_vec y, size_t i, double value);
 /** Convert between types: y_i = (type of y) x_i; dims equal. */
 P2P_API void p2p_vec_convert(p2p_vec y, p2p_view x);
+
+/* ---- symmetric matrices */
 
 /**
  * Pack a symmetric n x n matrix (row-major) into a vector of n (n + 1) / 2 entries: the upper triangle, row by row.

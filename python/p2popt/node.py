@@ -84,6 +84,17 @@ def _layer_table(shapes: Mapping[str, Sequence[int]], formats: Mapping[str, str]
     return table
 
 
+def _bounds(name: str, values: ArrayLike | None, x: np.ndarray) -> Any:
+    """Return a C array with one double for each entry of x, or NULL."""
+    if values is None:
+        return ffi.NULL
+    if np.shape(values) not in ((), x.shape, (x.size,)):
+        raise InvalidArgument(
+            f"{name} has the shape {np.shape(values)}: expected a number, or the shape {x.shape} of x"
+        )
+    return ffi.from_buffer("double[]", np.full(x.size, np.ravel(values), np.float64))
+
+
 @dataclasses.dataclass(frozen=True)
 class Report:
     """The health of a node. It is about one second old at most, and exact after the end of the run."""
@@ -118,6 +129,10 @@ class Node:
         formats: "f16" or "bf16" for the layers that the program stores in 16 bits. They are sent in this format.
         smoothness: Lipschitz constant L of the gradient, which step=auto needs. 0: unknown.
         convexity: constant mu of strong convexity. 0: unknown.
+        game: g is a monotone operator instead of a gradient; see p2popt-games(7).
+        set: set or regulariser of p2popt-problems(7), such as "simplex", or one for each layer: "simplex|none".
+        lower, upper: bounds of x, as a number or an array of d entries. Infinite entries are no bounds. With `set`,
+            only entries under "none" or "l1" may have bounds. The set and the bounds must be equal at all nodes.
         kept: data that belong to the model: at most 64 KiB plus four times the size of x, and 1 GiB.
         state: a result of `state`, from which the node resumes.
 
@@ -138,13 +153,20 @@ class Node:
         formats: Mapping[str, str] | None = None,
         smoothness: float = 0,
         convexity: float = 0,
+        game: bool = False,
+        set: str | None = None,
+        lower: ArrayLike | None = None,
+        upper: ArrayLike | None = None,
         kept: bytes = b"",
         state: bytes | None = None,
     ) -> None:
         rows = _layer_table(layers or {}, formats or {})
         table = ffi.new("p2p_layer[]", rows)
         own = sized("p2p_own_loop", x=vector(x, True), layers=table, layer_count=len(rows), common_kept=1)
-        own.smoothness, own.convexity = smoothness, convexity
+        own.smoothness, own.convexity, own.game = smoothness, convexity, game
+        spec = ffi.NULL if set is None else ffi.new("char[]", set.encode())
+        bounds = _bounds("lower", lower, x), _bounds("upper", upper, x)
+        own.set, own.lower, own.upper = spec, *bounds
         if g is not None:
             own.g = vector(g, True)
         self.swarm = swarm.replace(dtype=f"f{8 * x.itemsize}")

@@ -246,3 +246,36 @@ def test_parameters_are_unfrozen(topology, method, latency):
     simulation = p2popt.simulate(5, topology=topology, method=method, compressor="identity", latency=latency)
     assert_allclose(np.mean(simulation.run(work), 0), [6, -6, -12], rtol=1e-6)
     assert simulation.seconds < 30
+
+
+def play(swarm, rank, **constraints):
+    """Solve a game whose mean operator (u + v - 3, v - u - 1) is zero at (1, 2)."""
+    z, f = np.zeros(2, np.float32), np.zeros(2, np.float32)
+    node = p2popt.Node(swarm, z, f, layers={"u": [1], "v": [1]}, game=True, smoothness=2, **constraints)
+    while node.next():
+        f[:] = z[0] + z[1] - 2 - rank, z[1] - z[0] - 1
+    return z
+
+
+@pytest.mark.parametrize(
+    "constraints, solution",
+    [
+        ({}, [1, 2]),
+        ({"upper": [np.inf, 1]}, [2, 1]),
+        ({"lower": 2}, [2, 3]),
+        ({"set": "box:lo=0,hi=0.5|none"}, [0.5, 1.5]),
+    ],
+)
+def test_an_own_loop_solves_a_game_on_a_set(constraints, solution):
+    with p2popt.simulate(3, method="extragradient", topology="complete", rounds=100) as simulation:
+        assert_allclose(
+            simulation.run(lambda swarm, rank: play(swarm, rank, **constraints)), [solution] * 3, atol=1e-5
+        )
+
+
+@pytest.mark.parametrize(
+    "bounds, text", [({"lower": [0, 0, 0]}, "shape"), ({"lower": 1, "upper": [1, 0]}, "entry 1")]
+)
+def test_wrong_bounds_are_refused(bounds, text):
+    with pytest.raises(p2popt.InvalidArgument, match=text):
+        p2popt.simulate(3, method="extragradient").run(lambda swarm, rank: play(swarm, rank, **bounds))

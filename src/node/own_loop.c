@@ -39,14 +39,21 @@ make_problem(p2pi_own_loop *self, const p2p_own_loop *own)
                                    .flags = flags,
                                    .grad = refuse_gradient,
                                    .smoothness = own->smoothness,
-                                   .convexity = own->convexity };
-    const p2p_status st = p2p_problem_callback(&self->problem, &table, NULL, own->x.type);
+                                   .convexity = own->convexity,
+                                   .set = own->set,
+                                   .lower = own->lower,
+                                   .upper = own->upper };
+    size_t entries = 0;
+    p2p_status st;
 
-    if (st != P2P_OK)
+    /* This comes first, because the problem reads as many bounds as the layers have entries. */
+    for (size_t i = 0; table.layers != NULL && i < table.layer_count; i++)
+        entries += table.layers[i].rows * table.layers[i].cols;
+    if (table.layers != NULL && entries != own->x.dim)
+        return p2p_fail(P2P_EINVAL, "own loop: the layers have %zu entries: expected %zu, as x has", entries,
+                        own->x.dim);
+    if ((st = p2p_problem_callback(&self->problem, &table, NULL, own->x.type)) != P2P_OK)
         return p2pi_fail_context(st, "own loop");
-    if (p2p_problem_dim(self->problem) != own->x.dim)
-        return p2p_fail(P2P_EINVAL, "own loop: the layers have %zu entries: expected %zu, as x has",
-                        p2p_problem_dim(self->problem), own->x.dim);
     p2p_problem_layers(self->problem, &self->layer_count, &self->layers);
     return P2P_OK;
 }
@@ -67,7 +74,7 @@ p2pi_own_loop_init(p2pi_own_loop *self, const p2p_own_loop *given)
     if (self->point.data == NULL || self->awaited == NULL)
         return p2pi_fail_memory("own loop", own.x.dim * p2p_dtype_size(own.x.type));
     p2p_vec_copy(self->point, p2p_view_of(own.x));
-    return P2P_OK;
+    return p2p_problem_prox(self->problem, 0, self->point);
 }
 
 void

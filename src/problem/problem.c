@@ -190,6 +190,8 @@ check_table(const p2p_problem_vt *table)
         return p2p_fail(P2P_EINVAL, "problem table: grad and at least one layer are required");
     if (table->set != NULL && table->prox != NULL)
         return p2p_fail(P2P_EINVAL, "problem table: set and prox: expected at most one of them");
+    if ((table->lower != NULL || table->upper != NULL) && table->prox != NULL)
+        return p2p_fail(P2P_EINVAL, "problem table: bounds and prox: expected at most one of them");
     for (size_t i = 0; i < table->layer_count; i++) {
         const p2p_layer *layer = &table->layers[i];
         size_t entries;
@@ -206,6 +208,18 @@ check_table(const p2p_problem_vt *table)
     return P2P_OK;
 }
 
+static p2p_status
+open_set(p2p_problem *self, const p2p_problem_vt *table)
+{
+    p2p_status st = p2pi_problem_set(self, table->set != NULL ? table->set : "none");
+
+    if (st != P2P_OK || (table->lower == NULL && table->upper == NULL))
+        return st;
+    st = p2pi_domain_set_bounds(&self->domain, self->arena, table->lower, table->upper);
+    self->flags |= self->domain.active ? P2P_PROBLEM_PROX : 0;
+    return st;
+}
+
 /* The layers and the set are copied: the table's pointers to them are not used again. */
 static p2p_status
 open_table(p2p_problem *self, const p2p_problem_vt *table)
@@ -220,7 +234,7 @@ open_table(p2p_problem *self, const p2p_problem_vt *table)
         if (name == NULL || p2pi_problem_layer(self, name, l->rows, l->cols, l->flags) != P2P_OK)
             return P2P_ENOMEM; /* check_table has excluded an overflow */
     }
-    return table->set != NULL ? p2pi_problem_set(self, table->set) : P2P_OK;
+    return open_set(self, table);
 }
 
 p2p_status

@@ -153,7 +153,7 @@ p2pi_problem_signs(p2p_problem *self, const char *positive, double *scale, doubl
 p2p_status
 p2pi_problem_set(p2p_problem *self, const char *text)
 {
-    p2p_status st = p2pi_domain_parse(&self->domain, text, self->layer_count, self->layers);
+    p2p_status st = p2pi_domain_parse(&self->domain, self->arena, text, self->layer_count, self->layers);
 
     if (st == P2P_OK && self->domain.active)
         self->flags |= P2P_PROBLEM_PROX;

@@ -79,6 +79,12 @@ p2pi_prox_apply(const p2pi_prox *self, double step, p2p_vec x)
     (x.type == P2P_F32 ? apply_f32 : apply_f64)(self, step, x);
 }
 
+void
+p2pi_prox_clip(const double *lower, const double *upper, p2p_vec x)
+{
+    (x.type == P2P_F32 ? clip_each_f32 : clip_each_f64)(lower, upper, x);
+}
+
 double
 p2pi_prox_value(const p2pi_prox *self, p2p_view x)
 {
@@ -89,6 +95,12 @@ int
 p2pi_prox_is_free(const p2pi_prox *self)
 {
     return self->kind == NONE;
+}
+
+int
+p2pi_prox_allows_bounds(const p2pi_prox *self)
+{
+    return self->kind == NONE || self->kind == L1;
 }
 
 int

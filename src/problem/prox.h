@@ -23,11 +23,16 @@ void p2pi_prox_format(const p2pi_prox *self, char *text, size_t cap);
 /** x = prox_{step r}(x) = argmin_z r(z) + ||z - x||^2 / (2 step): for a set the nearest point, whatever the step. */
 void p2pi_prox_apply(const p2pi_prox *self, double step, p2p_vec x);
 
+/** Move each entry of x to the nearest point from lower[k] to upper[k]. */
+void p2pi_prox_clip(const double *lower, const double *upper, p2p_vec x);
+
 /** r(x); of a set 0, whether x is in it or not. */
 double p2pi_prox_value(const p2pi_prox *self, p2p_view x);
 
 /** Whether r is 0 everywhere. */
 int p2pi_prox_is_free(const p2pi_prox *self);
+/** Whether r is finite and a sum over the entries, so that its prox may be clipped to bounds. */
+int p2pi_prox_allows_bounds(const p2pi_prox *self);
 /** Whether r is that of a bounded set, which prox_lowest needs. */
 int p2pi_prox_is_bounded(const p2pi_prox *self);
 /** The least g'w over the points w of a bounded set. */

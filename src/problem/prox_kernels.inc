@@ -14,6 +14,13 @@ FN(clip)(size_t n, REAL lo, REAL hi, REAL *x)
         x[i] = x[i] < lo ? lo : x[i] > hi ? hi : x[i];
 }
 
+static void
+FN(clip_each)(const double *lower, const double *upper, p2p_vec x)
+{
+    for (size_t i = 0; i < x.dim; i++)
+        FN(clip)(1, (REAL)lower[i], (REAL)upper[i], (REAL *)x.data + i);
+}
+
 /*
  * Projections on the simplex and on the ball of the 1-norm, for points outside of it: the threshold tau such that what
  * is left of the entries (of their sizes) above it sums to total. Entries that end at 0 are left out one pass after

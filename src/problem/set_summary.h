@@ -7,7 +7,7 @@
 /** Call the program's `prox` at a few points, and hash the results. Different functions can have equal hashes. P2P_ENOMEM. */
 p2p_status p2pi_problem_probe_prox(p2p_problem *self, unsigned long long *out);
 
-/** Write "none", the canonical spec of the set, or "function prox". */
+/** Write "none", "function prox", or the canonical spec of the set. A product or bounds add a hash. */
 void p2pi_problem_set_summary(const p2p_problem *self, p2p_text *out);
 
 #endif

@@ -1,0 +1,198 @@
+/* Sets of programs: bounds, products over many layers, and the set of an own loop. */
+#include "programs.h"
+
+#include <pthread.h>
+
+enum { MANY = 300 };
+
+static p2p_layer many_layers[MANY];
+static char many_sets[MANY * 24];
+static double lower[DIM], upper[DIM];
+static unsigned outside[NODES]; /* entries of points that have left the set */
+
+/* Layer i has one entry, from 0 to i + 1. */
+static void
+make_many(size_t count)
+{
+    size_t length = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        many_layers[i] = (p2p_layer){ "plant", 1, 1, i, 0 };
+        length += (size_t)sprintf(many_sets + length, "%sbox:lo=0,hi=%zu", i > 0 ? "|" : "", i + 1);
+    }
+}
+
+START_TEST(each_of_many_layers_has_its_set)
+{
+    const size_t count = _i == 0 ? 5 : MANY;
+    const p2p_problem_vt table = { sizeof table, many_layers, count, .grad = gradient, .set = many_sets };
+    double x[MANY];
+    p2p_problem *problem;
+
+    make_many(count);
+    ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
+    p2p_vec_fill((p2p_vec){ x, count, P2P_F64 }, 999);
+    ck_ok(p2p_problem_prox(problem, 1, (p2p_vec){ x, count, P2P_F64 }));
+    for (size_t i = 0; i < count; i++)
+        ck_assert_double_eq(x[i], (double)i + 1);
+    p2p_problem_destroy(&problem);
+}
+END_TEST
+
+static const p2p_layer pairs[] = { { "u", 2, 1, 0, 0 }, { "v", 2, 1, 2, 0 } };
+
+static p2p_status
+open_pairs(p2p_problem **out, const char *set, const double *low, const double *high, p2p_dtype type)
+{
+    const p2p_problem_vt table = {
+        sizeof table, pairs, 2, .grad = gradient, .set = set, .lower = low, .upper = high
+    };
+
+    return p2p_problem_callback(out, &table, NULL, type);
+}
+
+static const double free_low[] = { -INFINITY, -INFINITY, -1, 0 }, free_high[] = { INFINITY, INFINITY, 2, 0 };
+static const double low[] = { 1, -2, -1, 0 }, high[] = { 2, 8, 2, 0 };
+
+static const struct {
+    const char *set;
+    const double *lower, *upper;
+    double result[4], gap; /* of the point (4, -4, 4, -4), and of the operator (1, -1, 1, -1) at 0; NaN: no gap */
+} projections[] = {
+    { NULL, low, high, { 2, -2, 2, 0 }, 8 },
+    { NULL, low, NULL, { 4, -2, 4, 0 }, NAN },
+    { NULL, NULL, high, { 2, -4, 2, -4 }, NAN },
+    { "l1:lambda=1", free_low, free_high, { 3, -3, 2, 0 }, NAN },
+    { "simplex|none", free_low, free_high, { 1, 0, 2, 0 }, 2 },
+};
+
+START_TEST(bounds_clip_each_entry)
+{
+    const p2p_dtype type = _i % 2 ? P2P_F32 : P2P_F64;
+    double memory[2][4] = { 0 }, gap;
+    const p2p_vec x = { memory[0], 4, type }, f = { memory[1], 4, type };
+    p2p_problem *problem;
+
+    _i /= 2;
+    ck_ok(open_pairs(&problem, projections[_i].set, projections[_i].lower, projections[_i].upper, type));
+    ck_assert(p2p_problem_flags(problem) & P2P_PROBLEM_PROX);
+    p2p_vec_convert(f, (p2p_view){ (double[]){ 1, -1, 1, -1 }, 4, P2P_F64 });
+    if (p2p_problem_duality_gap(problem, p2p_view_of(x), p2p_view_of(f), &gap) == P2P_OK)
+        ck_assert_double_eq(gap, projections[_i].gap);
+    else
+        ck_assert_double_nan(projections[_i].gap);
+    p2p_vec_axpy(x, 4, p2p_view_of(f));
+    ck_ok(p2p_problem_prox(problem, 1, x));
+    for (size_t k = 0; k < 4; k++)
+        ck_assert_double_eq(p2p_vec_get(p2p_view_of(x), k), projections[_i].result[k]);
+    p2p_problem_destroy(&problem);
+}
+END_TEST
+
+START_TEST(wrong_sets_are_refused)
+{
+    p2p_problem *problem;
+
+    ck_fails(open_pairs(&problem, NULL, high, low, P2P_F64), P2P_EINVAL, "entry 0 has the bounds 2 and 1");
+    ck_fails(open_pairs(&problem, NULL, (double[]){ 0, NAN, 0, 0 }, NULL, P2P_F64), P2P_EINVAL, "entry 1");
+    ck_fails(open_pairs(&problem, NULL, free_high, NULL, P2P_F64), P2P_EINVAL, "entry 0 has the bounds inf");
+    ck_fails(open_pairs(&problem, "none|ball", free_low, NULL, P2P_F64), P2P_EINVAL,
+             "entry 2 has a bound and the set ball");
+    ck_fails(open_pairs(&problem, "none|bowl", NULL, NULL, P2P_F64), P2P_EPARSE, "set of layer 1 (v)");
+}
+END_TEST
+
+/* F is the gradient of programs.c plus a rotation of each pair of entries, so it is no gradient. */
+static void
+operate(size_t rank, const double *x, double *f)
+{
+    gradient(&programs[rank], (p2p_view){ x, DIM, P2P_F64 }, NULL, 0, (p2p_vec){ f, DIM, P2P_F64 });
+    for (size_t k = 0; k < DIM; k++)
+        f[k] += k % 2 ? -x[k - 1] : x[k + 1];
+}
+
+static void *
+play(void *user)
+{
+    program *self = user;
+
+    while (p2p_node_next(self->node, INFINITY, &self->event) == P2P_OK && self->event.kind == P2P_EVENT_GRADIENT) {
+        for (size_t k = 0; k < DIM; k++)
+            outside[self->config.rank] += self->x[k] < lower[k] || self->x[k] > upper[k];
+        operate(self->config.rank, self->x, self->g);
+    }
+    return NULL;
+}
+
+/* The solution has x = clip(x - F(x)). The mean operator is that of node 1. x_0 = -7 is outside the set. */
+START_TEST(an_own_loop_solves_a_game_on_a_set)
+{
+    pthread_t threads[NODES];
+    double f[DIM];
+    size_t at_bound = 0;
+
+    DESCRIBE("method", "extragradient", "topology", "complete", "rounds", "300");
+    for (size_t k = 0; k < DIM; k++) {
+        lower[k] = _i == 0 ? 0 : -0.125 * (double)k;
+        upper[k] = _i == 0 ? INFINITY : 0.25 * (double)k;
+    }
+    for (program *p = programs; p < programs + NODES; p++) {
+        p->own.game = 1;
+        p->own.smoothness = 3;
+        p->own.set = _i == 0 ? "orthant" : NULL;
+        p->own.lower = _i == 0 ? NULL : lower;
+        p->own.upper = _i == 0 ? NULL : upper;
+        p2p_vec_fill(p->own.x, -7);
+        ck_ok(open_own(p));
+        ck_assert_int_eq(pthread_create(&threads[p - programs], NULL, play, p), 0);
+    }
+    for (size_t i = 0; i < NODES; i++) {
+        pthread_join(threads[i], NULL);
+        ck_assert_msg(programs[i].event.end == P2P_END_ROUNDS, "%s", programs[i].event.error.text);
+        ck_assert_uint_eq(outside[i], 0);
+    }
+    operate(1, programs->x, f);
+    for (size_t k = 0; k < DIM; k++) {
+        ck_assert_double_eq_tol(programs->x[k], fmin(fmax(programs->x[k] - f[k], lower[k]), upper[k]), 1e-9);
+        at_bound += fabs(f[k]) > 0.01;
+    }
+    ck_assert(at_bound > 0 && at_bound < DIM);
+}
+END_TEST
+
+/* Only the last entry differs, which no text of the handshake has. */
+START_TEST(neighbours_compare_the_whole_set)
+{
+    DESCRIBE("method", "nids", "rounds", "5");
+    make_many(DIM);
+    for (program *p = programs; p < programs + NODES; p++) {
+        p->own.layers = many_layers;
+        p->own.layer_count = DIM;
+        p->own.set = _i == 0 ? many_sets : NULL;
+        p->own.upper = _i == 0 ? NULL : upper;
+        many_sets[strlen(many_sets) - 1] = p == programs ? '1' : '2';
+        upper[DIM - 1] = p == programs ? 1 : 2;
+        p->config.background = 1;
+        ck_ok(open_own(p));
+        ck_ok(p2p_node_step(p->node, &p->event));
+    }
+    ck_fails(p2p_node_next(programs->node, INFINITY, NULL), P2P_EREFUSED, "set or regulariser differs");
+}
+END_TEST
+
+Suite *
+sets_suite(void)
+{
+    Suite *suite = suite_create("sets");
+    TCase *problems = tcase_create("problems"), *nodes = tcase_create("nodes");
+
+    tcase_add_loop_test(problems, each_of_many_layers_has_its_set, 0, 2);
+    tcase_add_loop_test(problems, bounds_clip_each_entry, 0, 2 * sizeof projections / sizeof *projections);
+    tcase_add_test(problems, wrong_sets_are_refused);
+    suite_add_tcase(suite, problems);
+    tcase_add_checked_fixture(nodes, NULL, close_programs);
+    tcase_add_loop_test(nodes, an_own_loop_solves_a_game_on_a_set, 0, 2);
+    tcase_add_loop_test(nodes, neighbours_compare_the_whole_set, 0, 2);
+    suite_add_tcase(suite, nodes);
+    return suite;
+}
