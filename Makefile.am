@@ -30,16 +30,17 @@ pkgconfig_DATA = p2popt.pc
 EXTRA_DIST += p2popt.pc.in
 CLEANFILES += p2popt.pc
 
+substitute = sed -e 's|[@]prefix[@]|$(prefix)|' -e 's|[@]exec_prefix[@]|$(exec_prefix)|' \
+	-e 's|[@]libdir[@]|$(libdir)|' -e 's|[@]includedir[@]|$(includedir)|' \
+	-e 's|[@]pkgdatadir[@]|$(pkgdatadir)|' -e 's|[@]PACKAGE_VERSION[@]|$(PACKAGE_VERSION)|' \
+	-e 's|[@]library_libs[@]|$(library_libs)|'
+
 # Made at every make, for `make install prefix=...`, and exchanged only if it says something else. The object with the
 # data folder follows it, and so does whatever is linked: another prefix needs another path to the library.
 .PHONY: always
 always:
 p2popt.pc: $(srcdir)/p2popt.pc.in always
-	$(AM_V_at)sed -e 's|[@]prefix[@]|$(prefix)|' -e 's|[@]exec_prefix[@]|$(exec_prefix)|' \
-		-e 's|[@]libdir[@]|$(libdir)|' -e 's|[@]includedir[@]|$(includedir)|' \
-		-e 's|[@]pkgdatadir[@]|$(pkgdatadir)|' -e 's|[@]PACKAGE_VERSION[@]|$(PACKAGE_VERSION)|' \
-		-e 's|[@]library_libs[@]|$(library_libs)|' \
-		$(srcdir)/p2popt.pc.in >$@.new
+	$(AM_V_at)$(substitute) $(srcdir)/p2popt.pc.in >$@.new
 	$(AM_V_at)if cmp -s $@.new $@; then rm -f $@.new; else mv -f $@.new $@; fi
 src/base/locate.lo: p2popt.pc
 
@@ -47,9 +48,11 @@ src/base/locate.lo: p2popt.pc
 uninstall-hook:
 	rm -rf "$(DESTDIR)$(pythonpackagedir)" "$(DESTDIR)$(pythondir)"/__pycache__/_p2popt_cffi.*
 	for folder in $(p2poptincludedir) $(sampledatadir) $(optimadir) $(claiminputsdir) $(claimsdir) \
-		$(topologiesdir) $(webdir) $(pkgdatadir); do \
+		$(topologiesdir) $(webdir) $(pkgdatadir) $(cmakedir); do \
 		rmdir "$(DESTDIR)$$folder" 2>/dev/null || :; \
 	done
+	find "$(DESTDIR)$(docdir)/examples" -depth -type d -exec rmdir {} \; 2>/dev/null || :
+	rmdir "$(DESTDIR)$(docdir)" 2>/dev/null || :
 
 # libcore.la holds every object; the installed library exports P2P_API of it, the unit tests see all of it.
 libcore_la_SOURCES =
@@ -96,6 +99,7 @@ include apps/p2popt-lab/local.mk
 include topologies/local.mk
 include share/local.mk
 include completions/local.mk
+include cmake/local.mk
 include python/local.mk
 include examples/local.mk
 include man/local.mk

@@ -36,6 +36,11 @@ tests:
       - p2popt run --nodes 4 --problem logistic:lambda=1e-2 --data sample:heart --tolerance 1e-10
       - p2popt-lab claim --short marina
       - python -c "import p2popt"
+  - package_contents:
+      files:
+        - lib/cmake/p2popt/p2popt-config.cmake
+        - share/doc/p2popt/examples/CMakeLists.txt
+        - share/man/man3/p2p_node_new.3
 
 about:
   summary: Decentralised optimisation over slow links

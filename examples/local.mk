@@ -1,5 +1,9 @@
 # Scripts use the tool, the programs the library alone; tests run all of them.
-EXTRA_DIST += %D%/by-hand.sh %D%/compare-compressors.sh %D%/fashion.sh %D%/own-method.sh %D%/train.py
+# The files of the two lists nobase_dist_example_* are installed in $(docdir)/examples.
+exampledir = $(docdir)
+nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/compare-compressors.sh %D%/fashion.sh %D%/own-method.sh
+nobase_dist_example_DATA = %D%/CMakeLists.txt %D%/train.py %D%/classify.c %D%/embed.c %D%/factorise.c \
+	%D%/factorise-alone.c %D%/federated.c %D%/game.c %D%/network.c %D%/rule.c %D%/sensors.c %D%/thermometer.c
 example_programs = classify embed factorise factorise-alone federated game network rule sensors thermometer
 check_PROGRAMS += $(example_programs)
 tests/examples.log: $(example_programs) $(check_SCRIPTS)
@@ -47,7 +51,7 @@ thermometer_LDADD = libp2popt.la
 # Only this program and one test use C++. With a rule of their own, configure needs no checks for that language.
 link_cxx = $(AM_V_GEN)$(LIBTOOL) $(AM_V_lt) --tag=CC --mode=link $(CXX) -std=c++17 -Wall -Wextra \
 	-I$(top_srcdir)/include $(P2P_LDFLAGS)
-EXTRA_DIST += %D%/dispatch.cc
+nobase_dist_example_DATA += %D%/dispatch.cc
 if HAVE_CXX
 check_SCRIPTS += dispatch
 CLEANFILES += dispatch
@@ -64,11 +68,12 @@ installcheck-local:
 	rm -f installed-embed
 
 # The tables of the README.
-EXTRA_DIST += %D%/hospitals/bonn/patients.csv %D%/hospitals/hof/patients.csv %D%/hospitals/ulm/patients.csv \
-	%D%/hospitals/new.csv %D%/hospitals/reference.py %D%/hospitals/reference.txt
+nobase_dist_example_DATA += %D%/hospitals/bonn/patients.csv %D%/hospitals/hof/patients.csv \
+	%D%/hospitals/ulm/patients.csv %D%/hospitals/new.csv %D%/hospitals/reference.py %D%/hospitals/reference.txt
 
 # Starts on clusters, for p2popt-launch(7).
-EXTRA_DIST += %D%/launch/Containerfile %D%/launch/kubernetes-job.yaml %D%/launch/ray_tasks.py %D%/launch/slurm.sbatch
+nobase_dist_example_DATA += %D%/launch/Containerfile %D%/launch/kubernetes-job.yaml %D%/launch/ranks.c \
+	%D%/launch/ray_tasks.py %D%/launch/slurm.sbatch
 check_PROGRAMS += ranks
 ranks_SOURCES = %D%/launch/ranks.c
 ranks_CPPFLAGS = $(embed_CPPFLAGS)
@@ -76,7 +81,7 @@ ranks_CFLAGS = $(P2P_CFLAGS)
 ranks_LDADD = libp2popt.la
 
 # Solvers for public benchmarks.
-EXTRA_DIST += %D%/benchopt/p2popt_flamby.py %D%/benchopt/p2popt_logreg_l2.py
+nobase_dist_example_DATA += %D%/benchopt/p2popt_flamby.py %D%/benchopt/p2popt_logreg_l2.py
 
 # python/tests/test_torch_examples.py runs these with the newest torch.
-EXTRA_DIST += %D%/torch/gpt_torchrun.py %D%/torch/lora_trainer.py %D%/torch/two_computers.py
+nobase_dist_example_DATA += %D%/torch/gpt_torchrun.py %D%/torch/lora_trainer.py %D%/torch/two_computers.py

@@ -51,6 +51,18 @@ dist_man_MANS += \
 	%D%/p2popt-web.7 \
 	%D%/p2popt.1
 
+# The pages of the functions, types and headers come from the comments of the headers.
+EXTRA_DIST += %D%/header-pages.awk
+all-local: man3.stamp
+man3.stamp: %D%/header-pages.awk %D%/libp2popt.3 $(p2poptinclude_HEADERS) Makefile
+	$(AM_V_GEN)rm -rf man3 && mkdir man3 && (cd $(srcdir) && LC_ALL=C $(AWK) -v folder="$(abs_builddir)/man3" \
+		-f %D%/header-pages.awk %D%/libp2popt.3 $(p2poptinclude_HEADERS)) && touch $@
+install-data-local: man3.stamp
+	$(MKDIR_P) "$(DESTDIR)$(man3dir)"
+	$(INSTALL_DATA) man3/*.3 "$(DESTDIR)$(man3dir)"
+uninstall-local: man3.stamp
+	for page in man3/*.3; do rm -f "$(DESTDIR)$(man3dir)/$${page#man3/}"; done
+
 # `make html` writes manual/index.html, and `make pdf` writes p2popt.pdf. Both need mandoc, and the figures of the
 # HTML pages need gnuplot. html/index.html lists the pages in their order.
 EXTRA_DIST += %D%/html
@@ -64,4 +76,4 @@ html-local: need-mandoc p2popt$(EXEEXT)
 pdf-local: need-mandoc
 	$(MANDOC) -I os=p2popt -T pdf -O paper=a4 $$(sed -n 's|^@|$(srcdir)/%D%/|p' $(srcdir)/%D%/html/index.html) >p2popt.pdf
 mostlyclean-local:
-	rm -rf manual
+	rm -rf manual man3 man3.stamp

@@ -46,6 +46,7 @@ once = \
 	%D%/random.sh \
 	%D%/layers.sh \
 	%D%/linking.sh \
+	%D%/installed.sh \
 	%D%/man.sh \
 	%D%/manual-formats.sh \
 	%D%/claims.sh \

@@ -1,0 +1,15 @@
+# A project that uses an installed p2popt. Copy this folder, and run:
+#     cmake -B build && cmake --build build && build/embed
+# If p2popt is in a private folder, add -DCMAKE_PREFIX_PATH=PREFIX to the first command.
+cmake_minimum_required(VERSION 3.16)
+project(p2popt-examples C)
+
+find_package(p2popt 0.1 REQUIRED)
+
+# Each C file is a program.
+file(GLOB sources *.c)
+foreach(source IN LISTS sources)
+  get_filename_component(program "${source}" NAME_WE)
+  add_executable(${program} "${source}")
+  target_link_libraries(${program} PRIVATE p2popt::p2popt m)
+endforeach()
