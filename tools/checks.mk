@@ -1,6 +1,6 @@
 # The checks of tools/setup, as jobs of one make in build/. They share -j, so no processor waits for the end of a check.
 # NAME.out is the output of a check, and NAME.result has its numbers of passed and failed tests.
-.PHONY: wheels gcc clang sanitize frameworks launchers valgrind arm64 armhf
+.PHONY: wheels gcc clang sanitize frameworks launchers valgrind abi arm64 armhf
 
 # suites FOLDER ARGUMENTS-OF-MAKE: shows the line of each suite when the suite ends. A make that fails counts as a
 # failure, also if no test has failed.
@@ -23,7 +23,7 @@ clang sanitize:
 # The Python tests that need torch or Ray run again in the environment FRAMEWORKS, which has their newest versions.
 framework_tests = $(notdir $(shell grep -lE 'importorskip."(torch|ray)' ../python/tests/test_*.py))
 
-# frameworks, launchers and valgrind use the folder of gcc, and therefore take turns.
+# frameworks, launchers, valgrind and abi use the folder of gcc, and therefore take turns.
 frameworks: $(filter gcc,$(MAKECMDGOALS))
 	$(call suites,gcc,test T=python PYTHON='$(FRAMEWORKS)/bin/python' PYTEST_ADDOPTS='$(framework_tests)')
 	@sed -n 's/^ok [0-9]* - \(.*\) # SKIP/$@: skipped \1:/p' gcc/tests/python.log || :
@@ -34,6 +34,10 @@ launchers: $(filter gcc frameworks,$(MAKECMDGOALS))
 
 valgrind: $(filter gcc frameworks launchers,$(MAKECMDGOALS))
 	$(call suites,gcc,check-valgrind)
+
+abi: $(filter gcc frameworks launchers valgrind,$(MAKECMDGOALS))
+	$(call suites,gcc,check-abi)
+	@sed -n 's/^1\.\.0 # SKIP/$@: skipped:/p' gcc/tests/abi/abi.log 2>/dev/null || :
 
 # The wheel has its own build. Its test uses no build folder.
 wheels:
