@@ -73,6 +73,7 @@ once = \
 	%D%/swarm/site_faults.sh \
 	%D%/swarm/addresses.sh \
 	%D%/swarm/outbound.sh \
+	%D%/swarm/outbound_sites.sh \
 	%D%/swarm/tickets.sh \
 	%D%/swarm/root.sh \
 	%D%/swarm/families.sh \
