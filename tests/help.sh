@@ -48,7 +48,7 @@ prepare() {
     node) p2popt init --nodes 1 --port-base 28738 --data sample:heart --rounds 20 --output . ;;
     probe)
         p2popt init --nodes 2 --port-base 28738 --output .
-        p2popt probe --swarm swarm.yaml --rank 1 --certificate node-1.cert_secret &
+        p2popt probe --swarm swarm.yaml --certificate node-1.cert_secret &
         nodes=$!
         ;;
     plot) for run in first second; do p2popt run -n 2 -d sample:heart --transport sim -r 20 -o $run; done ;;

@@ -51,9 +51,30 @@ swarm_part_fill(p2p_swarm *swarm, size_t nodes)
     return st;
 }
 
-p2p_status
-swarm_part_check(const swarm_part *self, const char *description)
+static p2p_status
+find_rank(swarm_part *self, const char *description)
 {
+    p2p_identity identity;
+    p2p_swarm *swarm;
+    size_t rank;
+    p2p_status st = p2p_swarm_read(&swarm, description);
+
+    if (st == P2P_OK && (st = certificate_read(self->certificate, &identity)) == P2P_OK &&
+        (st = p2p_swarm_rank_of(swarm, identity.public_key, &rank)) == P2P_OK)
+        self->rank = (long long)rank;
+    p2p_identity_clear(&identity);
+    p2p_swarm_destroy(&swarm);
+    return st;
+}
+
+p2p_status
+swarm_part_check(swarm_part *self, const char *description)
+{
+    p2p_status st;
+
+    if (self->rank < 0 && self->certificate != NULL && description != NULL &&
+        (st = find_rank(self, description)) != P2P_OK)
+        return st;
     if (self->rank >= 0 && description == NULL)
         return p2p_fail(P2P_EINVAL, "--rank %lld: needs --swarm FILE with the addresses of the other nodes",
                         self->rank);
@@ -61,7 +82,7 @@ swarm_part_check(const swarm_part *self, const char *description)
         return p2p_fail(P2P_EINVAL, "--transport %s: with --rank, the endpoints determine the transport",
                         self->transport);
     if (self->rank < 0 && self->certificate != NULL)
-        return p2p_fail(P2P_EINVAL, "--certificate %s: expected --rank I for its node", self->certificate);
+        return p2p_fail(P2P_EINVAL, "--certificate %s: needs --swarm FILE with its key", self->certificate);
     return P2P_OK;
 }
 

@@ -26,8 +26,8 @@ p2p_status swarm_part_count(const p2p_swarm *swarm, size_t *nodes);
  */
 p2p_status swarm_part_fill(p2p_swarm *swarm, size_t nodes);
 
-/** Refuse an option that needs another option, or that would have no effect. */
-p2p_status swarm_part_check(const swarm_part *self, const char *description);
+/** Refuse an option that needs another option, or that would have no effect. A certificate gives the rank. */
+p2p_status swarm_part_check(swarm_part *self, const char *description);
 
 /**
  * Run to the end. The config has the swarm and the callbacks; its user is that of problem_of, too.

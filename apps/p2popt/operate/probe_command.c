@@ -333,7 +333,7 @@ print(const probing *self, const link_figures *f)
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     { "swarm", OPTION_SWARM, "FILE", "the swarm description" },
-    { "rank", OPTION_RANK, "I", "rank of this node; start the other nodes on their machines" },
+    { "rank", OPTION_RANK, "I", "rank of this node; start the others on their machines [by --certificate]" },
     { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
     { "json", OPTION_JSON, NULL, "print one JSON object" },
     OPTION_GROUP("Measurement"),
@@ -409,7 +409,7 @@ const command probe_command = {
     .options = options,
     .run = run,
     .examples = { { "Measure the links of node 0, while the other nodes do the same",
-                    "p2popt probe --swarm swarm.yaml --rank 0 --certificate node-0.cert_secret" },
+                    "p2popt probe --swarm swarm.yaml --certificate node-0.cert_secret" },
                   { "Try it on a simulated link",
                     "p2popt probe --nodes 2 --transport sim:latency=10ms,bandwidth=8Mbps" } },
 };
