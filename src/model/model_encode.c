@@ -239,6 +239,23 @@ end_json(const p2p_training *t)
 
 /* ---- the document */
 
+/* Sites have their own paths, but write the same file. Predictions need only the options and the suffix. */
+static json_t *
+data_json(const p2p_training *t)
+{
+    const char *colon, *suffix;
+    char spec[P2P_TEXT_MAX + 2];
+
+    if (t->data == NULL || p2p_swarm_size(t->swarm) < 2 || strncmp(p2p_swarm_get(t->swarm, "shard"), "own", 3) != 0 ||
+        strncmp(t->data, "sample:", strlen("sample:")) == 0)
+        return json_text(t->data);
+    colon = strrchr(t->data, ':');
+    suffix = strrchr(t->data, '.');
+    snprintf(spec, sizeof spec, "%.*s*%s", colon != NULL ? (int)(colon + 1 - t->data) : 0, t->data,
+             suffix != NULL && strpbrk(suffix, ":/") == NULL ? suffix : "");
+    return json_text(spec);
+}
+
 static int
 needs_npz(const p2pi_predictor *model, const p2p_schema *schema)
 {
@@ -252,7 +269,7 @@ p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p
 {
     json_t *all =
         json_pack("{s:s, s:o, s:o, s:s}", "format", P2PI_MODEL_FORMAT, "problem", json_text(training->problem),
-                  "data", json_text(schema != NULL ? training->data : NULL), "kind", kinds[model->kind]);
+                  "data", schema != NULL ? data_json(training) : json_null(), "kind", kinds[model->kind]);
     int failed = 0;
 
     if (model->kind != P2P_MODEL_NONE) {

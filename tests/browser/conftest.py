@@ -93,6 +93,7 @@ def node(start, tmp_path):
                  "--shard shuffled:validation=20% --report-every 100 --connect-timeout 600").wait(TIMEOUT) == 0
     path, ports = tmp_path / "swarm/swarm.yaml", free_ports(3)
     path.write_text(re.sub(r"(?m)^([^#\n]*tcp://127.0.0.1:)\d+", lambda m: f"{m[1]}{ports.pop()}", path.read_text()))
+    path.write_text(path.read_text().replace("  - endpoint:", "  - name: ulm\n    endpoint:", 1))
     return lambda rank, more="", **environment: start(
         f"node --swarm swarm/swarm.yaml --rank {rank} --certificate swarm/node-{rank}.cert {more}", **environment)
 

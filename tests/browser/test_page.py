@@ -234,6 +234,7 @@ def test_a_node_shows_the_swarm_and_stops_by_keyboard(node, page):
     nodes = [node(0, "--web --output out", P2POPT_WEB_TOKEN="0123456789abcdef"), node(1), node(2)]
     page.open(nodes[0], "Running")
     page.expect(".rate:nth-child(3)", "bit/s")  # the edge between the two other nodes
+    assert page.texts("#command") == ["node 0 (ulm)"] and page.texts("#node")[0].startswith("ulm · ")
     page.press(Keys.TAB, Keys.ENTER)
     page.press(Keys.ENTER)
     assert page.texts("dialog") == [] and page.texts("#state") == ["Running"]
