@@ -149,8 +149,17 @@ class Model:
     def _frame(self, rows: Any) -> Any:
         """Booleans and short floats become doubles, as in `solve`. Their texts would be other values."""
         frame = rows.set_axis(column_names(rows), axis=1)
-        numbers = {name for i, name in enumerate(self.columns) if self._info.schema.columns[i].level_count == 0}
-        return frame.astype({name: float for name, t in frame.dtypes.items() if name in numbers and t.kind in "bf"})
+        schema = self._info.schema
+        columns = [schema.label, *schema.columns[0 : schema.column_count]]
+        levels = {text(column.name): _texts(column.levels, column.level_count) for column in columns}
+        numbers = {name for name in self.columns if not levels[name]}
+        frame = frame.astype({name: float for name, t in frame.dtypes.items() if name in numbers and t.kind in "bf"})
+        for name in levels.keys() & set(frame.columns):
+            # pandas reads the levels TRUE and true as a boolean, and writes it as True.
+            spellings = {level.capitalize(): level for level in levels[name] if level.lower() in ("true", "false")}
+            if spellings and len(spellings) == len(levels[name]):
+                frame[name] = frame[name].map(lambda value: spellings.get(str(value), value))
+        return frame
 
     def _table(self, rows: Any) -> np.ndarray:
         table, width = np.asarray(rows), self._info.schema.column_count

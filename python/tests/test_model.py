@@ -27,7 +27,9 @@ def tool(*arguments):
 def train(problem, labels):
     TABLE.assign(y=LABELS[labels]).to_csv("rows.csv", index=False)
     data = "--data=csv:label=y,scale=standard,missing=mean:rows.csv"
-    tool("run", "--nodes=2", "--transport=sim", "--rounds=20", f"--problem={problem}", data, "--output=out", "--force")
+    tool(
+        "run", "--nodes=2", "--transport=sim", "--rounds=20", f"--problem={problem}", data, "--output=out", "--force"
+    )
     return p2popt.load_model("out")
 
 
@@ -123,3 +125,12 @@ def test_an_estimator_refuses_a_frame_in_another_order():
     frame = FRAME.rename(columns=str)
     with pytest.raises(ValueError, match="order"):
         Ridge().fit(frame, Y).predict(frame.iloc[:, ::-1])
+
+
+def test_booleans_of_pandas_match_the_levels_of_r():
+    smokes = np.where(np.arange(60) % 9 == 0, "NA", np.where(X[:, 1] > 0, "TRUE", "FALSE"))
+    pandas.DataFrame({"smokes": smokes, "y": Y}).to_csv("rows.csv", index=False)
+    tool("solve", "rows.csv", "--label=y", "--output=out")
+    model = p2popt.load_model("out")
+    assert_allclose(model.predict(pandas.read_csv("rows.csv")), model.predict("rows.csv"))
+    assert_allclose(model.predict(pandas.DataFrame({"smokes": X[1:9, 1] > 0})), model.predict("rows.csv")[1:9])
