@@ -43,6 +43,16 @@ is_given(const chooser *self, const char *key)
     return 0;
 }
 
+/* Scaling moves the origin, which only an intercept can undo. */
+static int
+adds_scale(const chooser *self)
+{
+    const char *problem = self->choice.problem_spec.s;
+
+    return !is_given(self, "scale") && strstr(problem, "intercept=no") == NULL &&
+           strstr(problem, "intercept=0") == NULL && strstr(problem, "intercept=false") == NULL;
+}
+
 static void
 add_word(char list[LIST_BYTES], const char *word)
 {
@@ -94,7 +104,7 @@ write_data_spec(chooser *self)
     add_option(spec, sizeof spec, "na", self->na);
     add_option(spec, sizeof spec, "header", self->needs_header ? "yes" : "");
     add_option(spec, sizeof spec, "missing", is_given(self, "missing") ? "" : "mean");
-    add_option(spec, sizeof spec, "scale", is_given(self, "scale") ? "" : "standard");
+    add_option(spec, sizeof spec, "scale", adds_scale(self) ? "standard" : "");
     while (options.len > 0 && p2pi_span_next(&options, ',', &option)) {
         rest = option;
         p2pi_span_next(&rest, '=', &key);
@@ -242,8 +252,8 @@ choose_problem(chooser *self)
         EXPLAIN(self, "%zu classes, so the model is %s regression", distinct, name);
     EXPLAIN(self, "\n");
     if (strcmp(name, "softmax") == 0 && !is_text(self, 0))
-        EXPLAIN(self,
-                "if these integers are quantities, the problem least-squares fits a linear regression instead\n");
+        EXPLAIN(self, "if these integers are quantities, the problem least-squares fits a linear regression instead, "
+                      "and poisson fits counts\n");
 }
 
 /* Classifiers take the numbers 0 to K-1, 1 to K, and -1 and +1 as they are. */
@@ -265,12 +275,14 @@ label_needs_text(const chooser *self)
 
 /* ---- the features */
 
-/* Other sites may have more values in a column. */
+/* The option use overrules a guess. Other sites may have more values in a column. */
 static p2pi_verdict
 verdict_of(const chooser *self, size_t i)
 {
     const p2pi_verdict verdict = p2pi_column_verdict(&self->survey, i);
 
+    if (verdict == P2PI_COLUMN_IDENTIFIER || verdict == P2PI_COLUMN_FREE_TEXT)
+        return is_given(self, "use") ? P2PI_COLUMN_PLAIN : verdict;
     return self->rule.own && (verdict == P2PI_COLUMN_EMPTY || verdict == P2PI_COLUMN_CONSTANT) ? P2PI_COLUMN_PLAIN
                                                                                                : verdict;
 }
@@ -408,7 +420,7 @@ choose(chooser *self)
                         "%s: the path and the columns to leave out need more than %d bytes: shorten the path, or "
                         "remove such columns from the file",
                         self->origin.input.path, P2P_TEXT_MAX - 1);
-    if (!is_given(self, "scale"))
+    if (adds_scale(self))
         EXPLAIN(self, "each column of numbers is scaled to mean 0 and variance 1\n");
     return st;
 }

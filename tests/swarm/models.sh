@@ -61,6 +61,11 @@ one_file() {
         --transport sim --output one && sed -n 's/^centre=\(bonn,-0.22962921\).*/\1/p' one/coefficients.csv | grep .
 }
 check "the column of the shard rule gives site effects" one_file
+skips() {
+    "$P2POPT" solve "csv:use=year/ward,site=auto,skip=centre/ward:trial.csv" --label ill --shard column:centre \
+        --output skips && is "$(cut -d, -f1 skips/coefficients.csv | xargs)" "term (intercept) year" terms
+}
+check "skip, which the messages suggest, wins over use and site" skips
 
 # refuses OPTIONS LABEL TEXT [OPTION]...
 refuses() {
@@ -69,7 +74,7 @@ refuses() {
     ! "$P2POPT" run "csv:$options:trial.csv" --label "$label" --transport sim --output refused --force "$@" 2>err &&
         said err "$text"
 }
-check "shards that are no sites are no strata" refuses $features,time=months status "these shards are no sites"
+check "shards that are no sites are no strata" refuses $features,time=months status "these shards are no sites" --nodes 4
 check "a negative weight" refuses $features,weight=shift ill "expected at least 0"
 check "more successes than trials" refuses $features,trials=w hits "expected integers, from 0 to the trials"
 check "a negative count" refuses $features level "expected counts" --problem poisson

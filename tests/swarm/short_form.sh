@@ -58,6 +58,8 @@ explicit() {
         solve --data t.csv --label y --problem ridge && said err csv:label=y,skip=name,missing
 }
 check "explicit options win" explicit
+listed() { table 60 y,visit,x 'ill, j + 1, x' >t.csv && solve csv:use=visit:t.csv --label y && grep '^visit ' out; }
+check "use keeps a column that looks like an identifier" listed
 
 refuses() { # NAMES CELLS MESSAGE
     table 60 "$1" "$2" >t.csv

@@ -110,6 +110,15 @@ decides_nodes(const p2p_swarm *swarm)
     return has_size || strncmp(p2p_swarm_get(swarm, "shard"), "column:", 7) == 0;
 }
 
+/* Each node of a Cox model is a stratum. */
+static size_t
+usual_nodes(const p2p_table_choice *choice)
+{
+    if (strncmp(choice->problem_spec.s, "cox", 3) == 0)
+        return 1;
+    return choice->rows < NODES ? choice->rows : NODES;
+}
+
 int
 short_form_take(const command *cmd, short_form *self, int argc, char **argv, p2p_swarm *swarm, size_t *nodes)
 {
@@ -126,7 +135,7 @@ short_form_take(const command *cmd, short_form *self, int argc, char **argv, p2p
         exit(command_failure(cmd, st));
     self->is_own = is_own;
     if (nodes != NULL && *nodes == 0 && !decides_nodes(swarm))
-        *nodes = self->nodes = self->choice.rows < NODES ? self->choice.rows : NODES;
+        *nodes = self->nodes = usual_nodes(&self->choice);
     return 1;
 }
 

@@ -11,6 +11,8 @@
 enum { SAMPLE = 100, SURE_ROWS = 10 /* fewer labels may be 1, 2, 3 by chance */ };
 enum { LIST_BYTES = 130 /* one more name still fits into a notice */ };
 
+enum { SKIPPED = 2 /* a bit of `unused`: the option skip has the column, and wins over use and site */ };
+
 typedef struct {
     p2pi_roles *roles;
     const p2pi_grid *grid;
@@ -132,16 +134,16 @@ keep_listed(chooser *self)
     while (p2pi_next_word(&list, &word)) {
         if (find(self->grid, "use=", word, &k) != P2P_OK)
             return P2P_EINVAL;
-        if (self->unused[k] || k == self->label)
+        if ((self->unused[k] & ~SKIPPED) || k == self->label)
             return p2p_fail(P2P_EINVAL, "%s: use=%.*s: another option has this column: expected a feature",
                             self->grid->input->path, (int)word.len, word.at);
         listed[k] = 1;
     }
     for (k = 0; self->param->use.s[0] != '\0' && k < self->grid->width; k++)
-        self->unused[k] = !listed[k] && k != self->label;
+        self->unused[k] |= !listed[k] && k != self->label;
     if (self->param->site.s[0] != '\0') {
         k = strcmp(self->param->site.s, "auto") == 0 ? self->roles->site : self->grid->width - 1;
-        self->unused[k] = 0;
+        self->unused[k] &= SKIPPED;
         self->roles->types[k] = P2PI_CATEGORIES;
     }
     return P2P_OK;
@@ -156,7 +158,7 @@ follow_options(chooser *self, const char *site)
 
     for (list = p2pi_span_of(self->param->skip.s); st == P2P_OK && p2pi_next_word(&list, &word);)
         if ((st = find(self->grid, "skip=", word, &k)) == P2P_OK)
-            self->unused[k] = 1;
+            self->unused[k] |= SKIPPED;
     for (list = p2pi_span_of(self->param->text.s); st == P2P_OK && p2pi_next_word(&list, &word);)
         if ((st = find(self->grid, "text=", word, &k)) == P2P_OK)
             self->roles->types[k] = P2PI_CATEGORIES;
@@ -164,7 +166,7 @@ follow_options(chooser *self, const char *site)
         (st = find(self->grid, "shard column:", p2pi_span_of(site), &k)) == P2P_OK) {
         self->roles->site = k;
         self->roles->types[k] = P2PI_CATEGORIES;
-        self->unused[k] = 1;
+        self->unused[k] |= 1;
     }
     self->unused[0] |= self->param->index == P2PI_YES;
     return st;
