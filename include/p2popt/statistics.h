@@ -59,6 +59,9 @@ typedef struct {
     size_t term_count;
     int has_intercept; /* it is the first term */
     p2p_fit fit;       /* without `errors`. An unknown number is NaN */
+    /** Facts that a report of the table must mention, such as imputed values or a missing site. */
+    const char *const *caveats;
+    size_t caveat_count;
 } p2p_statistics;
 
 /**
@@ -74,7 +77,7 @@ P2P_API p2p_status p2p_statistics_write(const p2p_statistics *self, const char *
 
 /**
  * Format the table for people, with at most `most` terms. Each line ends with a newline. The text is cut if cap is below
- * P2P_STATISTICS_LINE times (terms + 4).
+ * P2P_STATISTICS_LINE times (terms + caveats + 4).
  */
 P2P_API void p2p_statistics_format(const p2p_statistics *self, size_t most, char *text, size_t cap);
 

@@ -37,15 +37,17 @@ class Statistics:
         model: such as "logistic regression".
         ratio: "odds ratio", "rate ratio" or "hazard ratio". None: a linear model.
         note: why there are no standard errors, or None.
+        caveats: facts that a report of the table must mention, such as imputed values or a missing site.
         rows, events, deviance, log_likelihood, aic: NaN if the model does not have the number.
         dispersion, degrees: the variance of the residuals of a linear model, and its degrees of freedom.
     """
 
     def __init__(self, table: Any) -> None:
-        lines = ffi.new("char[]", lib.P2P_STATISTICS_LINE * (table.term_count + 4))
+        lines = ffi.new("char[]", lib.P2P_STATISTICS_LINE * (table.term_count + table.caveat_count + 4))
         lib.p2p_statistics_format(table, table.term_count, lines, len(lines))
         self._text, self._has_intercept = text(lines).rstrip("\n"), table.has_intercept
         self.model, self.ratio, self.note = text(table.model), text(table.ratio) or None, text(table.note) or None
+        self.caveats = [text(caveat) for caveat in table.caveats[0 : table.caveat_count]]
         fit = table.fit
         self.rows, self.events, self.deviance, self.aic = fit.rows, fit.events, fit.deviance, fit.aic
         self.log_likelihood, self.dispersion, self.degrees = fit.log_likelihood, fit.dispersion, fit.degrees

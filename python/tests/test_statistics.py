@@ -33,7 +33,7 @@ def test_solve_makes_a_plain_fit_and_the_file_keeps_its_table(tmp_path):
     age = table["age"]
     assert (table.rows, table.events, table.ratio, table.note) == (len(y), y.sum(), "odds ratio", None)
     assert_allclose(age.ratio_low, math.exp(age.estimate - 1.959963984540054 * age.standard_error))
-    assert "95 % interval" in str(table)
+    assert "95 % interval" in str(table) and table.caveats == []
 
 
 def test_the_estimators_have_the_table_without_a_penalty():

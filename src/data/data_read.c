@@ -146,14 +146,32 @@ read_rows(p2p_data **out, p2pi_scan *s, const p2p_schema *schema, const p2p_shar
     return st;
 }
 
+static uint64_t
+count_missing(const p2pi_profile *profile)
+{
+    uint64_t missing = 0;
+
+    for (const p2pi_column_profile *c = profile->columns + 1; c < profile->columns + profile->count; c++) {
+        uint64_t values = c->count;
+
+        for (size_t k = 0; k < c->level_count && k < c->tally_count; k++)
+            values += c->tallies[k].rows;
+        missing += values < profile->rows ? profile->rows - values : 0;
+    }
+    return missing;
+}
+
 static p2p_status
 read_by_profile(p2p_data **out, p2pi_scan *s, const p2pi_profile *profile, const p2p_shard *shard, const char *column)
 {
     p2p_schema schema;
-    const p2p_status st = p2pi_profile_schema(profile, s->arena, &schema);
+    p2p_status st = p2pi_profile_schema(profile, s->arena, &schema);
 
-    return st == P2P_OK ? read_rows(out, s, &schema, shard, column)
-                        : p2pi_fail_context(st, "%s", s->origin.input.path);
+    if (st != P2P_OK)
+        return p2pi_fail_context(st, "%s", s->origin.input.path);
+    if ((st = read_rows(out, s, &schema, shard, column)) == P2P_OK)
+        (*out)->whole->imputed = count_missing(profile);
+    return st;
 }
 
 /* ---- the file of one site */

@@ -107,13 +107,13 @@ name_columns(p2p_schema *schema, const p2p_column *columns)
 
 /* Returns 0 without memory. */
 static int
-add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_fit *fit)
+add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_training *training)
 {
     const json_t *names = json_object_get(self->document, "features");
 
     return !p2pi_has_coefficient_table(problem) ||
            json_object_set_new(self->document, "statistics",
-                               p2pi_term_table_encode(problem, &self->predictor, names, fit)) == 0;
+                               p2pi_term_table_encode(problem, &self->predictor, names, training)) == 0;
 }
 
 static p2p_status
@@ -132,7 +132,7 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
         return st;
     self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL,
                                        data != NULL ? data->differences : NULL, training);
-    if (self->document == NULL || (predicts && !add_statistics(self, problem, training->fit)) ||
+    if (self->document == NULL || (predicts && !add_statistics(self, problem, training)) ||
         (data != NULL && !p2pi_model_add_validation(self->document, data->validation)))
         return p2p_fail(P2P_ENOMEM, "no memory for the model");
     return predicts ? p2pi_model_decode(self) : P2P_OK;

@@ -65,6 +65,17 @@ table_format(const char *spec)
     return fnmatch("*.[ct]sv", spec, 0) == 0 || fnmatch("*.[ct]sv.gz", spec, 0) == 0 ? "csv" : NULL;
 }
 
+/* The events of a Cox model may be text, and no prediction is compared with them. */
+static p2p_status
+read_as(const p2p_model *self, const char *spec, p2p_data **out)
+{
+    p2p_schema schema = self->schema;
+
+    if (self->predictor.response == P2PI_RESPONSE_RISK)
+        schema.label.name = NULL;
+    return p2p_data_read_as(out, spec, &schema);
+}
+
 /* A code such as -999 that meant a missing value in the training must not count as a number. A score has its offset. */
 static p2p_status
 read_with_options(const p2p_model *self, const char *path, p2p_data **out)
@@ -81,9 +92,9 @@ read_with_options(const p2p_model *self, const char *path, p2p_data **out)
             p2pi_text_append(options, sizeof options, "%s%.*s", options[0] != '\0' ? "," : "", length, option);
     }
     if (options[0] == '\0' || format == NULL)
-        return p2p_data_read_as(out, path, &self->schema);
+        return read_as(self, path, out);
     snprintf(spec, sizeof spec, "%.3s:%s%c%s", format, options, options_length(path) > 0 ? ',' : ':', rest);
-    return p2p_data_read_as(out, spec, &self->schema);
+    return read_as(self, spec, out);
 }
 
 /* Columns without names have the layout of the training, or else are only the features. */
@@ -98,7 +109,7 @@ p2p_model_read_rows(const p2p_model *self, const char *path, p2p_data **out)
         return p2pi_fail_null(__func__);
     if (inherited_options(self, path) > 0) {
         snprintf(spec, sizeof spec, "%.*s%s", inherited_options(self, path), self->data_spec, path);
-        if (p2p_data_read_as(out, spec, &self->schema) == P2P_OK)
+        if (read_as(self, spec, out) == P2P_OK)
             return P2P_OK;
     }
     return read_with_options(self, path, out);

@@ -315,6 +315,11 @@ check_data(const p2p_problem *self)
 {
     if (self->data->auxiliary[P2PI_TIMES] == NULL)
         return p2p_fail(P2P_EINVAL, "the data have no times: expected csv:label=EVENT,time=COLUMN:FILE");
+    if (self->data->classes.count > 2)
+        return p2p_fail(P2P_EINVAL,
+                        "the label has %zu classes: expected two, censored and event; for competing risks, write a "
+                        "column that marks one kind of event",
+                        self->data->classes.count);
     if (self->nodes > 1 && !self->data->own && !self->data->is_substitute && self->data->whole->site_names == NULL)
         return p2p_fail(P2P_EINVAL,
                         "each of the %zu nodes is a stratum, but these shards are no sites: expected the shard rule "

@@ -1,10 +1,12 @@
 #include "statistics/term_table.h"
 
 #include "base/json/json_values.h"
+#include "data/dataset.h"
 #include "statistics/distributions.h"
 #include "statistics/families.h"
 
 #include <math.h>
+#include <string.h>
 
 #define NUMBER(type, member) #member, offsetof(type, member)
 
@@ -29,6 +31,7 @@ static const double significance = 0.05;
 
 typedef struct {
     const p2p_problem *problem;
+    const p2p_training *training;
     const p2p_fit *fit;
     double critical; /* half the width of an interval, in standard errors */
 } inference;
@@ -60,28 +63,71 @@ term_json(const inference *self, const char *name, size_t entry, double estimate
     return with_numbers(json_pack("{s:s, s:b}", "term", name, "reference", is_reference), p2pi_term_numbers, &t);
 }
 
+/* Only the training of a single node has a swarm. */
+static const char *
+reason_for_no_fit(const p2p_training *t)
+{
+    if (t->tolerated > 0)
+        return "a robust aggregator does not find the maximum of the likelihood, and its estimates can be far from "
+               "it";
+    if (t->swarm != NULL && strcmp(p2p_swarm_get(t->swarm, "method"), "newton") != 0)
+        return "a node has the summed Hessian only with the method newton";
+    return "the fit has not converged, so these numbers are not its estimates";
+}
+
 static const char *
 note_of(const inference *self)
 {
     if (!p2pi_problem_is_plain(self->problem))
         return "the model has a penalty, which biases its estimates";
     if (isnan(self->fit->rows))
-        return "they need a fit that has converged, and a single node has the summed Hessian only with the method "
-               "newton";
+        return reason_for_no_fit(self->training);
     if (isnan(self->fit->deviance))
         return "the rows of the sites have different weights, so this is no maximum-likelihood fit; use "
                "weights=samples";
     return self->fit->errors == NULL ? "the model has as many coefficients as rows" : NULL;
 }
 
+static size_t
+count_absent(const p2p_training *t)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < t->absence_count; i++)
+        count += t->absences[i].until == P2P_STILL_ABSENT;
+    return count;
+}
+
+/* The last model of a run without a fit may still include the absent sites. */
+static json_t *
+caveats_of(const inference *self, double intercept)
+{
+    const p2p_problem *problem = self->problem;
+    const size_t imputed = (size_t)problem->data->whole->imputed, absent = count_absent(self->training);
+    json_t *list = json_array();
+
+    if (imputed > 0 && self->fit->errors != NULL)
+        json_array_append_new(list, json_sprintf("%zu missing value%s imputed by the mean or the reference level; "
+                                                 "csv:missing=drop:FILE leaves such rows out, as R does",
+                                                 imputed, imputed == 1 ? " is" : "s are"));
+    if (absent > 0 && !isnan(self->fit->rows))
+        json_array_append_new(
+            list, json_sprintf("the fit lacks the rows of %zu of the %zu sites", absent, self->training->nodes));
+    if (problem->layer_count == 1 && problem->regression.family != P2PI_COX && intercept != 0)
+        json_array_append_new(list, json_string("the option scale has moved the origin of this model without an "
+                                                "intercept; scale=none keeps it at 0"));
+    return list;
+}
+
 json_t *
 p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, const json_t *names,
-                       const p2p_fit *fit)
+                       const p2p_training *training)
 {
+    const p2p_fit *fit = training->fit;
     const p2pi_model_family *family = p2pi_model_family_of(problem);
     const double *coefficients = model->arrays[0].data, *intercept = model->arrays[1].data;
     const int has_intercept = problem->layer_count > 1;
-    inference self = { problem, fit != NULL && fit->rows > 0 ? fit : &unknown_fit, 0 };
+    inference self = { problem, training, fit != NULL && fit->rows > 0 ? fit : &unknown_fit, 0 };
     json_t *terms = json_array(), *table;
 
     self.critical = p2pi_critical_value(significance, self.fit->degrees);
@@ -90,8 +136,8 @@ p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, 
     for (size_t k = 0; k < json_array_size(names); k++)
         json_array_append_new(terms,
                               term_json(&self, json_string_value(json_array_get(names, k)), k, coefficients[k]));
-    table = json_pack("{s:s, s:s?, s:s?, s:b}", "model", family->name, "ratio", family->ratio, "note", note_of(&self),
-                      "has_intercept", has_intercept);
+    table = json_pack("{s:s, s:s?, s:s?, s:o, s:b}", "model", family->name, "ratio", family->ratio, "note",
+                      note_of(&self), "caveats", caveats_of(&self, *intercept), "has_intercept", has_intercept);
     if (json_object_set_new(with_numbers(table, fit_numbers, self.fit), "terms", terms) == 0)
         return table;
     json_decref(table);
@@ -116,6 +162,19 @@ take_numbers(void *values, const p2pi_named_number *numbers, const json_t *objec
     }
 }
 
+static p2p_status
+take_caveats(p2p_statistics *self, const json_t *list, p2pi_arena *arena)
+{
+    const char **texts = p2pi_arena_array(arena, json_array_size(list), sizeof *texts);
+
+    if ((self->caveats = texts) == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (json_is_string(json_array_get(list, i)))
+            texts[self->caveat_count++] = json_string_value(json_array_get(list, i));
+    return P2P_OK;
+}
+
 p2p_status
 p2pi_term_table_decode(const p2p_statistics **out, const json_t *table, p2pi_arena *arena)
 {
@@ -138,6 +197,8 @@ p2pi_term_table_decode(const p2p_statistics **out, const json_t *table, p2pi_are
                               terms,
                               count,
                               .has_intercept = json_is_true(json_object_get(table, "has_intercept")) };
+    if (take_caveats(self, json_object_get(table, "caveats"), arena) != P2P_OK)
+        return P2P_ENOMEM;
     take_numbers(&self->fit, fit_numbers, table);
     for (size_t k = 0; k < count; k++) {
         const json_t *term = json_array_get(list, k);

@@ -24,12 +24,12 @@ p2pi_named_number_get(const p2pi_named_number *number, const void *object)
 /**
  * Make the table of a problem with p2pi_has_coefficient_table. Returns NULL without memory.
  *
- * @param model in the units of the file.
- * @param names the list of the names of the features.
- * @param fit   may be NULL.
+ * @param model    in the units of the file.
+ * @param names    the list of the names of the features.
+ * @param training with all members of this version.
  */
 json_t *p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, const json_t *names,
-                               const p2p_fit *fit);
+                               const p2p_training *training);
 /** The result is in the arena, and borrows texts from the table. NULL if the table is. P2P_EPARSE, P2P_ENOMEM. */
 p2p_status p2pi_term_table_decode(const p2p_statistics **out, const json_t *table, p2pi_arena *arena);
 

@@ -185,4 +185,6 @@ p2p_statistics_format(const p2p_statistics *table, size_t most, char *text, size
         ADD(&self, "and %zu more terms\n", table->term_count - count);
     if (table->note != NULL)
         ADD(&self, "no standard errors: %.200s\n", table->note);
+    for (size_t i = 0; i < table->caveat_count; i++)
+        ADD(&self, "caveat: %.200s\n", table->caveats[i]);
 }

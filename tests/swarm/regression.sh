@@ -26,10 +26,11 @@ describe() {
     "$P2POPT" init --nodes $nodes --output s --shard own --data csv:label=ill,scale=standard:t.csv "$@" >/dev/null 2>&1 &&
         sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 }
-# start OPTION...: runs all nodes, and sets $ends to their statuses.
+# start OPTION...: runs all nodes, and sets $ends to their statuses. The node $doomed is killed after two rounds.
 start() {
     pids= ends=
     for i in $(seq 0 $((nodes - 1))); do
+        [ $i != "${doomed-}" ] || set -- "$@" --kill-after 2
         (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --certificate ../s/node-$i.cert_secret \
             --output out "$@") >$i.out 2>$i.err &
         pids="$pids $!"
@@ -70,6 +71,11 @@ gossips() {
         is $ends 000 statuses && said 0.out "no standard errors" "only with the method newton" && ! grep p-value 0.out
 }
 check "a node says that another method gives no standard errors" gossips
+unfinished() {
+    describe 3 --problem logistic --method newton --topology complete --rounds 2 && start &&
+        said 0.out "no standard errors: the fit has not converged"
+}
+check "and so does one that has too few rounds" unfinished
 penalty() {
     describe 3 --problem logistic:lambda=0.01 --method newton --topology complete --tolerance auto && start &&
         is $ends 000 statuses && ends_early 0/out && said 0.out "300 rows" "has a penalty" &&
@@ -89,8 +95,31 @@ check "run computes standard errors for any method" on_a_ring
 unequal() { here solve --nodes 7 --problem logistic:weights=nodes && said out "use weights=samples" && ! grep AIC out; }
 check "equal weights of unequal sites give none" unequal
 check "and after a restart of a process" one_machine run --nodes 3 --kill 2:2 --return-timeout 100 --allow-missing
+robust() { here run --transport sim --tolerate 1 --rounds 50 && said out "errors: a robust aggregator" && ! grep p-value out; }
+check "a robust fit says that it is no maximum-likelihood fit" robust
+lacks_a_site() {
+    describe 3 --problem logistic --method newton --topology star --tolerance auto && doomed=2 &&
+        start --allow-unmasked && doomed= && said 0.out "160 rows" "caveat: the fit lacks the rows of 1 of the 3 sites"
+}
+check "a table without a site says so" lacks_a_site
+# The expected numbers are from glm(ill ~ 0 + age + marker + sex) of R.
+no_intercept() {
+    here solve --problem logistic:intercept=no && has here sex=male -4.17648645054 0.704914802418 && ! grep caveat out &&
+        "$P2POPT" solve --data csv:label=ill,scale=standard:all.csv --problem logistic:intercept=no >out &&
+        said out "caveat: the option scale"
+}
+check "without an intercept, the short form keeps the origin, and a scaled fit has a caveat" no_intercept
 stale() { here solve --problem svm && ! ls here/coefficients.csv; }
 check "a model without a table leaves none of an earlier run" stale
+
+imputes() {
+    tables 'if (site == 1 && j < 3) age = ""; if (site == 1 && j > 55) sex = "NA"' &&
+        describe "$@" --data csv:label=ill,missing=mean,scale=standard:t.csv --problem logistic &&
+        start --allow-unmasked && said 0.out "caveat: 7 missing values" missing=drop &&
+        said 0/out/model.json "7 missing values"
+}
+check "each site learns that values are imputed" imputes 3
+check "also without masks" imputes 2
 
 site_effects() {
     tables 'marker = site == 2' && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start &&
@@ -100,7 +129,7 @@ check "a column that is constant at each site does not keep the fit from its end
 separation() {
     tables 'if (marker) ill = 1' && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start &&
         is $ends 111 statuses && [ "$(json rounds <0/out/model.json)" -le 12 ] &&
-        is "$(json reached <0/out/model.json)" false reached || return 1
+        is "$(json reached <0/out/model.json)" false reached && ! ls 0/out/coefficients.csv || return 1
     for i in 0 1 2; do
         said $i.err 'separation: column "marker"' skip=marker logistic:lambda=0.001 || return 1
     done
@@ -126,6 +155,14 @@ check "the Cox model keeps its digits with a column that is far from 0" far_from
 monotone() { ! cox "$1" && said err 'separation: column "marker"'; }
 check "a monotone likelihood is a separation" monotone ill
 check "also if the risks overflow" monotone "-age * age * age"
+survival() {
+    tables 'ill = ill ? "TRUE" : "FALSE"' && "$P2POPT" run csv:time=age:all.csv --label ill --output here --force >out &&
+        said out "Cox regression, 300 rows, 160 events" && "$P2POPT" predict --model here all.csv >risks &&
+        is "$(wc -l <risks)" 301 lines
+}
+check "the short form runs a Cox model, which predicts for a table with text as its label" survival
+competing() { ! cox 'j % 7; ill *= 1 + j % 2' && said err "censored and event"; }
+check "a Cox model refuses competing risks" competing
 
 agrees() { "$PYTHON" "$SRCDIR/tests/regression/compare.py" "$SRCDIR"/tests/regression/tables/*/; }
 if "$PYTHON" -c "" 2>/dev/null; then

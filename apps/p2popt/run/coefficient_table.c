@@ -3,7 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PRINTED_MAX = 60 };
+enum { PRINTED_MAX = 60, OTHER_LINES_MAX = 8 };
 
 /* A file of the user may have the same name. */
 static int
@@ -19,6 +19,7 @@ is_table(const char *path)
     return has_header;
 }
 
+/* CSV has no place for a note, so it must not show the last iterate of a run that has failed or was stopped. */
 p2p_status
 coefficient_table_write(const p2p_model *model, const char *folder)
 {
@@ -26,7 +27,7 @@ coefficient_table_write(const p2p_model *model, const char *folder)
     char path[4200];
 
     snprintf(path, sizeof path, "%s/" COEFFICIENT_FILE, folder);
-    if (table != NULL)
+    if (table != NULL && (table->note == NULL || p2p_model_describe(model)->end < P2P_END_STOPPED))
         return p2p_statistics_write(table, path);
     if (is_table(path))
         unlink(path);
@@ -36,7 +37,7 @@ coefficient_table_write(const p2p_model *model, const char *folder)
 void
 coefficient_table_print(const p2p_model *model, FILE *out)
 {
-    char text[P2P_STATISTICS_LINE * (PRINTED_MAX + 4)];
+    char text[P2P_STATISTICS_LINE * (PRINTED_MAX + OTHER_LINES_MAX)];
 
     p2p_statistics_format(p2p_model_statistics(model), PRINTED_MAX, text, sizeof text);
     if (text[0] != '\0')

@@ -292,8 +292,8 @@ run_print_summary(const run_outcome *o)
     if (o->fit.rows > 0)
         print_fit(&o->fit);
     if (!isnan(o->validation_accuracy))
-        printf("validation: %.*g %% of the samples held out, loss %.3g\n", PER_CENT(o->validation_accuracy),
-               o->validation_value);
+        printf("validation: classifies %.*g %% of the samples held out, loss %.3g\n",
+               PER_CENT(o->validation_accuracy), o->validation_value);
     else if (!isnan(o->validation_value))
         printf("validation: loss %.3g over the samples held out\n", o->validation_value);
     print_cost(o);
