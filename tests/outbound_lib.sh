@@ -12,12 +12,18 @@ serve() {
     where=$1
     shift
     ip netns exec "$space-$where" "$@" >>"$work/servers.log" 2>&1 &
-    server=$! started="$started $!"
+    server=$!
 }
 listens() { inside "$1" ss -Hltn "sport = $2" | grep -q .; }
 
 places="net public r0 r1 r2 r3 0 1 2 3"
-remove_network() { for place in $places; do ip netns del "$space-$place" 2>/dev/null; done; }
+# The servers outlive single tests, and end with their namespaces.
+remove_network() {
+    for place in $places; do
+        kill -9 $(ip netns pids "$space-$place")
+        ip netns del "$space-$place"
+    done 2>/dev/null
+}
 
 # plug PLACE NUMBER: connect it to the switch.
 plug() {
