@@ -542,7 +542,7 @@ P2P_API const p2p_data *p2p_node_data(const p2p_node *self);
 
 /**
  * Free the node. A node that is in its rounds leaves the swarm at once, without callback and checkpoint. Messages that
- * were sent get up to five seconds to leave. A call from a callback of the node has no effect.
+ * were sent get up to round-timeout to leave, at most a minute. A call from a callback of the node has no effect.
  */
 P2P_API void p2p_node_destroy(p2p_node **self);
 

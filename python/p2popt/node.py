@@ -46,7 +46,7 @@ def end_name(end: int) -> str:
 def _linger() -> float:
     """Return the seconds for the last messages. After Ctrl-C, a slow link must not delay the exit."""
     error = sys.exception() or getattr(sys, "last_value", None)
-    return 0.3 if isinstance(error, KeyboardInterrupt) else 5
+    return 0.3 if isinstance(error, KeyboardInterrupt) else 60
 
 
 def _is_interrupted() -> bool:

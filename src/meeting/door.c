@@ -1,6 +1,5 @@
 #include "meeting/door.h"
 
-#include "base/clock.h"
 #include "base/fail.h"
 #include "transport/endpoint.h"
 #include "transport/listener.h"
@@ -11,13 +10,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { FRAME_LIMIT = 2048, LINGER = 1 /* second */, RELAY_PATIENCE = 15 /* seconds */ };
+enum { FRAME_LIMIT = 2048, LINGER = 1 /* second */ };
 
 struct p2pi_door {
     void *context, *router;
@@ -74,7 +72,7 @@ p2pi_door_open(p2pi_door **out, const p2p_identity *identity, const char *addres
         !p2pi_zmq_set_identity(self->router, identity) ||
         zmq_setsockopt(self->router, ZMQ_ZAP_DOMAIN, "p2popt", 6) != 0)
         return fail_for(self);
-    return at_relay ? P2P_OK : listen_at(self, listen_fd, guests);
+    return at_relay ? p2pi_dial_probe(address) : listen_at(self, listen_fd, guests);
 }
 
 void
@@ -106,32 +104,15 @@ p2pi_door_trouble(p2pi_door *self, char *line, size_t cap)
     return self->count > 0 && p2pi_tunnel_trouble(self->tunnels[0], line, cap);
 }
 
-/* No ticket is printed for a dead relay. */
-static p2p_status
-reach_relay(p2pi_door *self)
-{
-    const double until = p2pi_clock() + RELAY_PATIENCE;
-    char line[512];
-
-    while (!p2pi_tunnel_is_waiting(self->tunnels[0]) && p2pi_clock() < until) {
-        if (p2pi_door_trouble(self, line, sizeof line))
-            return p2p_fail(P2P_EIO, "%s", line);
-        poll(NULL, 0, 10);
-    }
-    return p2pi_clock() < until ? P2P_OK : p2p_fail(P2P_EIO, "%s does not answer: check the relay", self->address);
-}
-
 p2p_status
 p2pi_door_expect(p2pi_door *self, const uint8_t secret[P2PI_SECRET_BYTES])
 {
     p2pi_way way = { .endpoint = self->address, .side = 0 };
-    p2p_status st;
 
     if (!p2pi_endpoint_is_relay(self->address))
         return P2P_OK;
     p2pi_ticket_token(secret, way.token);
-    st = p2pi_zmq_connect(&self->tunnels[self->count++], self->router, &way);
-    return st == P2P_OK && self->count == 1 ? reach_relay(self) : st;
+    return p2pi_zmq_connect(&self->tunnels[self->count++], self->router, &way);
 }
 
 /* The name from ZAP is a rank and the key. */

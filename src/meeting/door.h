@@ -28,14 +28,14 @@ typedef struct {
  * @param address   tcp://HOST:PORT or relay://HOST:PORT.
  * @param listen_fd listens on this port. The caller keeps it. It is not used with a relay.
  * @param tickets   maximum number of calls of p2pi_door_expect.
- * @return P2P_OK; P2P_EIO; P2P_ENOMEM. Close the door also after an error.
+ * @return P2P_OK; P2P_EIO: the port or the relay fails; P2P_EINVAL; P2P_ENOMEM. Close the door also after an error.
  */
 p2p_status p2pi_door_open(p2pi_door **out, const p2p_identity *identity, const char *address, int listen_fd,
                           size_t guests, size_t tickets);
 /** Waits up to a second for the last replies to leave. */
 void p2pi_door_close(p2pi_door **self);
 
-/** Wait at the relay, if any, for the holder of a ticket. P2P_EIO: the first ticket does not reach the relay. */
+/** Wait at the relay, if any, for the holder of a ticket. Errors: as p2pi_zmq_connect. */
 p2p_status p2pi_door_expect(p2pi_door *self, const uint8_t secret[P2PI_SECRET_BYTES]);
 /** Returns 1 and the reason if the relay cannot be reached. */
 int p2pi_door_trouble(p2pi_door *self, char *line, size_t cap);

@@ -107,7 +107,7 @@ p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
         .message_bound = self->limits.longest,
         .burst = self->limits.burst,
         .helpers = count_helpers(self, config, near.degree),
-        .linger = fmin(v->round_timeout, 5),
+        .linger = fmin(v->round_timeout, 60),
         .timeout = v->round_timeout,
         .direct = config->swarm->is_launched,
         .client = p2pi_machine_client(self->machine),

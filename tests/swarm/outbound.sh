@@ -59,4 +59,39 @@ direct_edges() {
 }
 check "direct edges and status follow the variables, and a refusal gives one line" direct_edges
 
+# The new machine has forgotten all connections, and no packet has told the proxy.
+relay_reboots() {
+    describe reboot --host relay://$relay || return 1
+    for rank in 0 1 2; do site $rank ip netns exec "$space-2" env https_proxy=$http_gate; done
+    together && ip -n "$space-net" link del topublic && stop_relay && ip netns del "$space-public" &&
+        ip netns add "$space-public" && plug public 1 && start_relay || return 1
+    for router in r0 r1 r2; do ip -n "$space-$router" neigh flush dev wan; done
+    together
+}
+check "sites behind a proxy survive a reboot of the machine of the relay" relay_reboots
+
+# slow_end PLACE DEVICE OPTION...: the only round needs 7 s on this device, and some sites end long before that.
+slow_end() {
+    where=$1 device=$2
+    shift 2
+    describe "slow-$where" --problem consensus:dim=55000 --method dgd:step=0.5 --compressor identity --search no \
+        --rounds 1 --round-timeout 60 "$@" &&
+        inside "$where" tc qdisc add dev "$device" root tbf rate 1mbit burst 16k limit 100k
+}
+all_hear_all() {
+    for rank in 0 1 2; do
+        eval "ends \$pid$rank 120" && is "$status" 0 "status of site $rank" && said $rank.log "2 of 2 neighbours" || return 1
+    done
+    sites= started=
+}
+slow_receiver() {
+    slow_end r1 lan --host relay://$relay && behind_nat 0 && behind_nat 1 && behind https_proxy=$http_gate && all_hear_all
+}
+slow_sender() {
+    slow_end r0 wan --host 198.51.100.10,198.51.100.12,198.51.100.13 && site 0 ip netns exec "$space-r0" &&
+        site 1 ip netns exec "$space-r2" && site 2 ip netns exec "$space-r3" && all_hear_all
+}
+check "the last messages reach a slow site through the relay" slow_receiver
+check "the last messages leave a slow site" slow_sender
+
 plan

@@ -59,20 +59,55 @@ p2pi_dial_connect(const p2pi_dial *self, p2pi_stream *stream)
     return P2P_OK;
 }
 
-p2p_status
-p2pi_dial_meet(const p2pi_dial *self, p2pi_stream *stream)
+static p2p_status
+send_request(const p2pi_dial *self, p2pi_stream *stream)
+{
+    const p2p_status st = p2pi_stream_write(stream, self->request, strlen(self->request));
+
+    return st == P2P_OK ? P2P_OK : p2pi_fail_context(st, "the relay %s has failed", self->to.text);
+}
+
+static p2p_status
+await_partner(const p2pi_dial *self, p2pi_stream *stream)
 {
     char reply[32];
-    p2p_status st;
+    const p2p_status st = p2pi_stream_line(stream, reply, sizeof reply);
 
-    if (self->request[0] == '\0')
-        return P2P_OK;
-    stream->deadline = p2pi_clock() + PARTNER_MOST;
-    if ((st = p2pi_stream_write(stream, self->request, strlen(self->request))) != P2P_OK ||
-        (st = p2pi_stream_line(stream, reply, sizeof reply)) != P2P_OK)
+    if (st != P2P_OK)
         return p2pi_fail_context(st, "the relay %s has failed", self->to.text);
     if (strcmp(reply, "ok") != 0)
         return p2p_fail(P2P_EPROTO, "%s replies \"%s\": expected a magic-wormhole-transit-relay", self->to.text,
                         reply);
     return P2P_OK;
+}
+
+p2p_status
+p2pi_dial_meet(const p2pi_dial *self, p2pi_stream *stream)
+{
+    p2p_status st;
+
+    if (self->request[0] == '\0')
+        return P2P_OK;
+    stream->deadline = p2pi_clock() + PARTNER_MOST;
+    return (st = send_request(self, stream)) == P2P_OK ? await_partner(self, stream) : st;
+}
+
+p2p_status
+p2pi_dial_probe(const char *relay)
+{
+    p2pi_stream sides[] = { { .fd = -1, .cancel = -1 }, { .fd = -1, .cancel = -1 } };
+    p2pi_way way = { .endpoint = relay };
+    p2pi_dial dial;
+    p2p_status st = P2P_OK;
+
+    randombytes_buf(way.token, sizeof way.token);
+    for (way.side = 0; way.side < 2 && st == P2P_OK; way.side++)
+        if ((st = p2pi_dial_plan(&dial, &way)) == P2P_OK &&
+            (st = p2pi_dial_connect(&dial, &sides[way.side])) == P2P_OK)
+            st = send_request(&dial, &sides[way.side]);
+    if (st == P2P_OK)
+        st = await_partner(&dial, &sides[1]);
+    p2pi_stream_close(&sides[0]);
+    p2pi_stream_close(&sides[1]);
+    return st == P2P_OK || st == P2P_EINVAL ? st : P2P_EIO;
 }

@@ -15,6 +15,7 @@ typedef struct {
     int side;             /* and the sides 0 and 1 */
     double timeout;       /* seconds without an acknowledgement by TCP until a connection is made again; 0: 2 */
     int direct;           /* ignore the proxy of the environment */
+    int receives;         /* the partner sends its last messages over this connection, and then closes it */
 } p2pi_way;
 
 typedef struct {
@@ -33,5 +34,8 @@ int p2pi_dial_is_needed(const p2pi_dial *self);
 p2p_status p2pi_dial_connect(const p2pi_dial *self, p2pi_stream *stream);
 /** Then wait for the partner, if there is a relay. P2P_ETIMEDOUT: it has not come, so connect again. */
 p2p_status p2pi_dial_meet(const p2pi_dial *self, p2pi_stream *stream);
+
+/** Check that relay://HOST:PORT joins two connections of this machine. P2P_EIO; P2P_EINVAL: as p2pi_dial_plan. */
+p2p_status p2pi_dial_probe(const char *relay);
 
 #endif

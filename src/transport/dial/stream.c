@@ -22,11 +22,11 @@ static p2p_status
 await(const p2pi_stream *self, short event, double deadline)
 {
     struct pollfd fds[] = { { self->fd, event, 0 }, { self->cancel, POLLIN, 0 } };
-    const double left = deadline - p2pi_clock();
+    int ready = 0;
 
-    if (left <= 0 || poll(fds, 2, (int)ceil(1000 * left)) <= 0 || fds[1].revents != 0)
-        return p2p_fail(P2P_ETIMEDOUT, "no answer");
-    return P2P_OK;
+    for (double left; ready <= 0 && (left = deadline - p2pi_clock()) > 0;)
+        ready = poll(fds, 2, (int)ceil(1000 * left));
+    return ready > 0 && fds[1].revents == 0 ? P2P_OK : p2p_fail(P2P_ETIMEDOUT, "no answer");
 }
 
 static p2p_status

@@ -20,8 +20,6 @@
 enum { PAUSE_FIRST = 20, PAUSE_MOST = 1000 }; /* milliseconds between two attempts */
 enum { FOLDER_SIZE = 90 };                    /* the path of a local socket has at most 104 bytes */
 
-typedef enum { DIALLING, WAITING, COPYING } tunnel_state;
-
 struct p2pi_tunnel {
     p2pi_dial dial;
     char folder[FOLDER_SIZE]; /* empty: not made */
@@ -31,18 +29,16 @@ struct p2pi_tunnel {
     int idle;   /* event that is set unless the thread copies */
     int has_thread;
     pthread_t thread;
-    pthread_mutex_t lock; /* for the next two members */
-    tunnel_state state;
+    pthread_mutex_t lock; /* for the next member */
     char trouble[400];
 };
 
 /* ---- the thread */
 
 static void
-report(p2pi_tunnel *self, tunnel_state state, const char *trouble)
+report(p2pi_tunnel *self, const char *trouble)
 {
     pthread_mutex_lock(&self->lock);
-    self->state = state;
     snprintf(self->trouble, sizeof self->trouble, "%s", trouble);
     pthread_mutex_unlock(&self->lock);
 }
@@ -68,7 +64,7 @@ copy(p2pi_tunnel *self, int far)
     close(near);
 }
 
-/* A relay may drop a connection that waits. That is trouble only if it happens at once. */
+/* A relay may drop a connection that waits. That is trouble only if it happens at once. A partner may start late. */
 static void
 attempt(p2pi_tunnel *self)
 {
@@ -78,15 +74,13 @@ attempt(p2pi_tunnel *self)
     int has_waited = 0;
 
     if (st == P2P_OK) {
-        report(self, WAITING, "");
+        report(self, "");
         st = p2pi_dial_meet(&self->dial, &stream);
         has_waited = st != P2P_EPROTO && p2pi_clock() - connected > 1;
     }
-    if (st == P2P_OK) {
-        report(self, COPYING, "");
+    if (st == P2P_OK)
         copy(self, stream.fd);
-    }
-    report(self, DIALLING, st == P2P_OK || has_waited ? "" : p2p_last_error());
+    report(self, st == P2P_OK || has_waited || !p2pi_dial_is_needed(&self->dial) ? "" : p2p_last_error());
     p2pi_stream_close(&stream);
 }
 
@@ -118,8 +112,10 @@ make_folder(p2pi_tunnel *self)
         parent = "/tmp";
     snprintf(folder, sizeof folder, "%s%s", parent, name);
     if (mkdtemp(folder) == NULL)
-        return p2p_fail(P2P_EIO, "%s: %s: a proxy or a relay needs a folder for a local socket; set TMPDIR", parent,
-                        strerror(errno));
+        return p2p_fail(
+            P2P_EIO,
+            "%s: %s: a site without a port, a proxy or a relay needs a folder for a local socket; set TMPDIR", parent,
+            strerror(errno));
     memcpy(self->folder, folder, sizeof folder);
     self->local.sun_family = AF_UNIX;
     snprintf(self->local.sun_path, sizeof self->local.sun_path, "%s/tunnel", folder);
@@ -195,17 +191,4 @@ p2pi_tunnel_trouble(p2pi_tunnel *self, char *line, size_t cap)
     snprintf(line, cap, "%s", self->trouble);
     pthread_mutex_unlock(&self->lock);
     return line[0] != '\0';
-}
-
-int
-p2pi_tunnel_is_waiting(p2pi_tunnel *self)
-{
-    int waits;
-
-    if (self == NULL)
-        return 0;
-    pthread_mutex_lock(&self->lock);
-    waits = self->state == WAITING;
-    pthread_mutex_unlock(&self->lock);
-    return waits;
 }

@@ -21,9 +21,7 @@ p2p_status p2pi_tunnel_start(p2pi_tunnel *self);
 /** Call this after the local socket is closed. It waits at most `linger` seconds until the last bytes have left. */
 void p2pi_tunnel_close(p2pi_tunnel **self, double linger);
 
-/** Returns 1 and the reason, if the last attempt to dial has failed. self may be NULL. */
+/** Returns 1 and the reason, if the proxy or the relay has failed in the last attempt. self may be NULL. */
 int p2pi_tunnel_trouble(p2pi_tunnel *self, char *line, size_t cap);
-/** Returns 1 if the tunnel has reached its relay, and no partner is there. self may be NULL. */
-int p2pi_tunnel_is_waiting(p2pi_tunnel *self);
 
 #endif

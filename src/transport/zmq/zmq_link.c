@@ -421,7 +421,9 @@ set_own(zmq_link *self, const p2pi_zmq_config *config)
 {
     const char *name = config->name != NULL ? config->name : "";
 
-    self->own = (p2pi_zmq_own){ self->router, .timeout = config->timeout, .direct = config->direct };
+    self->own = (p2pi_zmq_own){ self->router, self->listen, .timeout = config->timeout, .linger = config->linger,
+                                .direct = config->direct };
+    self->own.is_outbound = p2pi_endpoint_is_outbound(config->listen);
     if (config->identity != NULL)
         self->own.identity = *config->identity;
     crypto_generichash(self->own.swarm, sizeof self->own.swarm, (const uint8_t *)name, strlen(name), NULL, 0);
@@ -434,7 +436,7 @@ count_files(const p2pi_zmq_config *config)
     size_t files = 5 * config->degree + 18 + 2 * config->helpers;
 
     for (size_t i = 0; i < config->degree; i++)
-        files += config->peers[i].relay != NULL ? 10 : 0;
+        files += config->peers[i].relay != NULL ? 10 : p2pi_endpoint_is_outbound(config->listen) ? 5 : 0;
     return files;
 }
 

@@ -44,22 +44,35 @@ p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet)
     return p2pi_zmq_packet_share_pieces(self->inbound.sends ? router : self->dealer, packet, frame_bytes(self));
 }
 
+static void
+note_inbound(p2pi_zmq_peer *self, zmq_msg_t *id)
+{
+    const char *listen = self->incoming != NULL ? p2pi_tunnel_endpoint(self->incoming) : self->own->listen;
+
+    zmq_msg_copy(&self->inbound.id, id);
+    self->inbound.fd = zmq_msg_get(id, ZMQ_SRCFD);
+    self->inbound.alone_since = 0;
+    /* A neighbour that connects again does not end, so the loss of the DEALER counts at once. */
+    if (self->lost_at > 0)
+        self->lost_at = p2pi_clock() - self->own->linger;
+    if (!p2pi_accepted_find(&self->inbound.connection, self->inbound.fd, listen))
+        self->inbound.connection.socket = 0;
+}
+
 /* A change of the connection can reorder messages, so the DEALER gets some time to connect. */
 int
 p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id)
 {
     const size_t len = zmq_msg_size(id);
 
-    if (len != zmq_msg_size(&self->inbound.id) ||
-        memcmp(zmq_msg_data(id), zmq_msg_data(&self->inbound.id), len) != 0) {
-        zmq_msg_copy(&self->inbound.id, id);
-        self->inbound.fd = zmq_msg_get(id, ZMQ_SRCFD);
-        self->inbound.alone_since = 0;
-    }
+    if (len != zmq_msg_size(&self->inbound.id) || memcmp(zmq_msg_data(id), zmq_msg_data(&self->inbound.id), len) != 0)
+        note_inbound(self, id);
     if (self->connected || self->inbound.sends)
         return 0;
     if (self->inbound.alone_since == 0)
         self->inbound.alone_since = p2pi_clock();
+    if (self->lost_at > 0)
+        return 0;
     self->inbound.sends = self->endpoint[0] == '\0' || (p2pi_clock() - self->inbound.alone_since > UNREACHABLE &&
                                                         !p2pi_zmq_has(self->dealer, ZMQ_POLLOUT));
     return self->inbound.sends;
@@ -71,6 +84,11 @@ p2pi_zmq_peer_received(p2pi_zmq_peer *self, zmq_msg_t *id)
 static int
 translate(p2pi_zmq_peer *self, int seen, p2pi_link_event *event)
 {
+    if (self->connected && seen == ZMQ_EVENT_DISCONNECTED) {
+        self->connected = 0;
+        self->lost_at = p2pi_clock();
+        return 0;
+    }
     self->connected = seen == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
     if (self->connected) {
         self->failures = 0;
@@ -90,15 +108,38 @@ translate(p2pi_zmq_peer *self, int seen, p2pi_link_event *event)
     return 1;
 }
 
+/*
+ * Returns 1 if the loss of the DEALER must be reported now. A proxy does not notice that the machine of a relay has
+ * restarted, unless it has bytes to send. So a silent connection of the neighbour is closed, and its tunnel dials again.
+ */
+static int
+is_lost(p2pi_zmq_peer *self)
+{
+    const p2pi_accepted *inbound = &self->inbound.connection;
+
+    if (inbound->socket == 0 || p2pi_accepted_look(inbound) == P2PI_ACCEPTED_CLOSED ||
+        p2pi_zmq_has(self->monitor, ZMQ_POLLIN))
+        return 1;
+    if (p2pi_clock() - self->lost_at < self->own->linger)
+        return 0;
+    if (self->incoming != NULL && self->inbound.alone_since == 0)
+        p2pi_accepted_close(inbound);
+    return 1;
+}
+
 int
 p2pi_zmq_peer_event(p2pi_zmq_peer *self, p2pi_link_event *event)
 {
     int seen, value;
 
-    while (self->monitor != NULL && (seen = p2pi_zmq_event(self->monitor, &value)) != 0)
+    while (self->lost_at == 0 && self->monitor != NULL && (seen = p2pi_zmq_event(self->monitor, &value)) != 0)
         if (translate(self, seen, event) && !self->inbound.sends)
             return 1;
-    return 0;
+    if (self->lost_at == 0 || !is_lost(self))
+        return 0;
+    self->lost_at = 0;
+    *event = P2PI_LINK_DOWN;
+    return 1;
 }
 
 int
@@ -137,7 +178,8 @@ connect_at_relay(const p2pi_zmq_peer *self, p2pi_tunnel **tunnel, void *socket, 
 static p2p_status
 connect_peer(p2pi_zmq_peer *self)
 {
-    const p2pi_way way = { self->endpoint, .timeout = self->own->timeout, .direct = self->own->direct };
+    const p2pi_way way = { self->endpoint, .timeout = self->own->timeout, .direct = self->own->direct,
+                           .receives = self->own->is_outbound };
     p2p_status st;
 
     if ((self->secure && self->key[0] == '\0') || self->endpoint[0] == '\0')
@@ -153,7 +195,7 @@ connect_peer(p2pi_zmq_peer *self)
 static void
 connect_again(p2pi_zmq_peer *self)
 {
-    self->retry_at = 0;
+    self->retry_at = self->lost_at = 0;
     self->connected = 0;
     p2pi_zmq_disconnect(&self->outgoing, self->dealer, self->endpoint);
     if (self->incoming != NULL)
@@ -211,7 +253,7 @@ set_endpoint(p2pi_zmq_peer *self, const p2pi_zmq_peer_config *peer, const p2pi_z
 
     if (p2pi_endpoint_is_outbound(endpoint))
         snprintf(self->endpoint, sizeof self->endpoint, "%s", peer->relay != NULL ? peer->relay : "");
-    else if (config->identity != NULL && strncmp(endpoint, "tcp://127.", 10) == 0 &&
+    else if (config->identity != NULL && !self->own->is_outbound && strncmp(endpoint, "tcp://127.", 10) == 0 &&
              strspn(endpoint + 6, "0123456789.:") == strlen(endpoint + 6))
         snprintf(self->endpoint, sizeof self->endpoint, "tcp://127.1.%u.%u:0;%.32s", rank / 256 % 256, rank % 256,
                  endpoint + 6);

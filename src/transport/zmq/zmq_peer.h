@@ -7,10 +7,14 @@
  *
  * If both nodes are behind NAT, each DEALER reaches the ROUTER of the other node through a relay. Only the two nodes can
  * compute the tokens of these connections.
+ *
+ * A neighbour that ends closes its ROUTER while its last messages are still on their way. The loss of the DEALER therefore
+ * becomes an event only when the connection of the neighbour ends too, or after `linger` seconds.
  */
 #ifndef P2PI_ZMQ_PEER_H
 #define P2PI_ZMQ_PEER_H
 
+#include "transport/zmq/accepted.h"
 #include "transport/zmq/zmq_link.h"
 #include "transport/zmq/zmq_packet.h"
 #include "transport/zmq/zmq_tunnel.h"
@@ -18,10 +22,12 @@
 /** What all peers of a link need to connect. */
 typedef struct {
     void *router;
+    const char *listen; /* the endpoint to which it is bound */
     p2p_identity identity;
     uint8_t swarm[16]; /* hash of its name */
-    double timeout;
+    double timeout, linger;
     int direct;
+    int is_outbound; /* it accepts no connections, so its DEALERs receive */
 } p2pi_zmq_own;
 
 typedef struct {
@@ -39,11 +45,13 @@ typedef struct {
     double failing_since;
     double retry_at;  /* 0: ZeroMQ retries by itself */
     int connected;    /* the DEALER has a connection */
+    double lost_at;   /* time at which it has lost its connection, until that is reported; else 0 */
     struct {          /* the connection on which the last message of the neighbour has arrived */
         zmq_msg_t id; /* routing id; empty: none */
         int fd;
-        double alone_since; /* time since which it works while the DEALER does not; 0: the DEALER works */
-        int sends;          /* it replaces the DEALER */
+        p2pi_accepted connection; /* its socket is 0 if it was not found */
+        double alone_since;       /* time since which it works while the DEALER does not; 0: the DEALER works */
+        int sends;                /* it replaces the DEALER */
     } inbound;
 } p2pi_zmq_peer;
 

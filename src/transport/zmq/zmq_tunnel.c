@@ -8,7 +8,10 @@ fail_for(const char *endpoint)
     return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", endpoint, zmq_strerror(zmq_errno()));
 }
 
-/* The role in CURVE does not depend on the side that binds. */
+/*
+ * The role in CURVE does not depend on the side that binds. A socket that connects with ZMQ_IMMEDIATE drops its unread
+ * messages when the connection ends. A bound one keeps them, so a way that receives has a tunnel too.
+ */
 p2p_status
 p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way)
 {
@@ -18,7 +21,7 @@ p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way)
     *out = NULL;
     if ((st = p2pi_dial_plan(&dial, way)) != P2P_OK)
         return st;
-    if (!p2pi_dial_is_needed(&dial))
+    if (!p2pi_dial_is_needed(&dial) && !(way->receives && dial.to.port != 0))
         return zmq_connect(socket, way->endpoint) == 0 ? P2P_OK : fail_for(way->endpoint);
     if ((st = p2pi_tunnel_new(out, &dial)) != P2P_OK)
         return st;

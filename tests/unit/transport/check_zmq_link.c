@@ -5,6 +5,7 @@
 
 #include <arpa/inet.h>
 #include <linux/filter.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -728,7 +729,8 @@ START_TEST(the_connection_of_a_removed_member_is_closed)
 }
 END_TEST
 
-START_TEST(a_node_behind_nat_receives_over_its_own_connection)
+static void
+open_with_a_behind_nat(void)
 {
     const p2pi_zmq_member members[] = { { 7, a.identity.public_key }, { 9, b.identity.public_key } };
 
@@ -737,16 +739,35 @@ START_TEST(a_node_behind_nat_receives_over_its_own_connection)
     close(a.fd);
     a.fd = 0;
     strcpy(a.endpoint, "nat");
-    bound = P2PI_CURVE_FRAME_BYTES + 1000;
     ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
     ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
     wait_for(a.up == 1);
+}
+
+START_TEST(a_node_behind_nat_receives_over_its_own_connection)
+{
+    bound = P2PI_CURVE_FRAME_BYTES + 1000;
+    open_with_a_behind_nat();
     ck_assert(!send_text(&b, "early", 5) && send_text(&a, "hello", 5));
     wait_for(b.up == 1);
     a.replies = 1;
     ck_assert(send_text(&b, "long", bound));
     wait_for(b.got == 2);
     ck_assert(a.sender == 9 && b.len == bound && b.digest == a.digest);
+    close_both();
+}
+END_TEST
+
+START_TEST(a_busy_node_behind_nat_gets_the_last_messages)
+{
+    open_with_a_behind_nat();
+    ck_assert(send_text(&a, "hello", 5));
+    wait_for(b.up == 1);
+    for (int i = 0; i < 3; i++)
+        ck_assert(send_text(&b, "bye", 3));
+    p2pi_zmq_close(&b.link);
+    poll(NULL, 0, 200);
+    wait_for(a.down == 1 && a.got == 3);
     close_both();
 }
 END_TEST
@@ -801,6 +822,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, a_stranger_cannot_hold_more_than_a_handshake);
     tcase_add_loop_test(tc, the_connection_of_a_removed_member_is_closed, 0, 2);
     tcase_add_test(tc, a_node_behind_nat_receives_over_its_own_connection);
+    tcase_add_test(tc, a_busy_node_behind_nat_gets_the_last_messages);
     tcase_add_test(tc, an_address_in_use_is_reported);
     suite_add_tcase(suite, tc);
     return suite;
