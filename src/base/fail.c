@@ -34,11 +34,11 @@ p2p_last_error(void)
 static void
 keep(const char line[MESSAGE_MAX])
 {
-    size_t i;
+    char *end = message;
 
-    for (i = 0; line[i] != '\0'; i++)
-        message[i] = (char)((unsigned char)line[i] < ' ' || line[i] == 0x7f ? '?' : line[i]);
-    message[i] = '\0';
+    for (size_t control; *line != '\0'; line += control > 0 ? control : 1)
+        *end++ = (control = p2pi_text_control(line)) > 0 ? '?' : *line;
+    *end = '\0';
     stale = 0;
 }
 

@@ -34,11 +34,21 @@ p2pi_text_real(char *text, size_t cap, double value)
     }
 }
 
+size_t
+p2pi_text_control(const char *text)
+{
+    const unsigned char *at = (const unsigned char *)text;
+
+    if (at[0] == 0xc2 && at[1] >= 0x80 && at[1] <= 0x9f)
+        return 2;
+    return at[0] < ' ' || at[0] == 0x7f;
+}
+
 int
 p2pi_text_is_printable(const char *text)
 {
     for (; *text != '\0'; text++)
-        if ((unsigned char)*text < ' ' || *text == 0x7f)
+        if (p2pi_text_control(text) > 0)
             return 0;
     return 1;
 }

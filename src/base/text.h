@@ -10,7 +10,9 @@
 void p2pi_text_append(char *text, size_t cap, const char *format, ...) P2P_PRINTF(3, 4);
 void p2pi_text_vappend(char *text, size_t cap, const char *format, va_list args);
 
-/** Returns 1 if the text has no control characters of ASCII. */
+/** Returns the bytes of the control character with which a text begins, or 0. A terminal also obeys U+0080 to U+009F. */
+size_t p2pi_text_control(const char *text);
+/** Returns 1 if the text has no such character. */
 int p2pi_text_is_printable(const char *text);
 
 /** Returns 1 if the text is valid UTF-8 without control characters, such as those that reverse its direction. */

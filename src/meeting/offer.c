@@ -188,6 +188,10 @@ check_received(const p2p_swarm *offer, const char *data, size_t nodes)
     if (p2p_swarm_size(offer) > 0 || nodes > P2PI_OFFER_NODES_MAX)
         return p2p_fail(P2P_EPROTO, "the settings of the inviter have nodes, or are for more than %d",
                         P2PI_OFFER_NODES_MAX);
+    for (const p2p_option *option = p2p_swarm_options(); option->key != NULL; option++)
+        if (!p2pi_text_is_plain_utf8(p2p_swarm_get(offer, option->key)))
+            return p2p_fail(P2P_EPROTO, "the settings of the inviter have invisible characters in the key %s",
+                            option->key);
     if (names_file(p2p_swarm_get(offer, "topology")))
         return p2p_fail(P2P_EPROTO, "the settings of the inviter name a file: topology %s",
                         p2p_swarm_get(offer, "topology"));

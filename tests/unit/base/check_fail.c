@@ -10,6 +10,8 @@ START_TEST(controls_are_not_quoted)
     ck_assert_str_eq(p2p_last_error(), "file:3: \"?[2Jé??x\": unknown");
     ck_assert_int_eq(p2pi_fail_context(P2P_EIO, "%s", "a\tb"), P2P_EIO);
     ck_assert_str_eq(p2p_last_error(), "a?b: file:3: \"?[2Jé??x\": unknown");
+    p2p_fail(P2P_EINVAL, "%s", "\302\2332J \302\260C");
+    ck_assert_str_eq(p2p_last_error(), "?2J °C");
 }
 END_TEST
 

@@ -72,6 +72,16 @@ static const struct {
     { "nodes:\n  - endpoint: ipc:///run/socket", NULL, "have nodes" },
 };
 
+/* These characters clear the screen, and reverse the text after them. */
+START_TEST(an_offer_cannot_hide_a_setting)
+{
+    p2p_swarm *swarm;
+
+    ck_fails(p2pi_offer_open(&swarm, "name: \"\\x9b2J\"", NULL, NULL, 3), P2P_EINVAL, "expected printable");
+    ck_fails(p2pi_offer_open(&swarm, "name: \"\\u202e\"", NULL, NULL, 3), P2P_EPROTO, "invisible characters");
+}
+END_TEST
+
 START_TEST(an_offer_cannot_name_a_file_or_switch_off_a_protection)
 {
     p2p_swarm *swarm;
@@ -91,6 +101,7 @@ offer_suite(void)
     tcase_add_loop_test(tc, the_guest_has_its_own_path_and_the_options_of_the_inviter, 0,
                         sizeof tables / sizeof *tables);
     tcase_add_test(tc, the_graph_of_a_file_travels_inline);
+    tcase_add_test(tc, an_offer_cannot_hide_a_setting);
     tcase_add_loop_test(tc, an_offer_cannot_name_a_file_or_switch_off_a_protection, 0,
                         sizeof attacks / sizeof *attacks);
     suite_add_tcase(s, tc);
