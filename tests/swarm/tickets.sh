@@ -167,6 +167,29 @@ consent() {
 }
 check "a yes on the terminal is the consent to a run without masks, and --yes is not" consent
 
+typed_ahead() {
+    scene ahead && start 0 0 python3 -c '
+import os, pty, sys
+keyboard, terminal = pty.openpty()
+os.write(keyboard, b"y\n")
+os.set_inheritable(keyboard, True)
+os.dup2(terminal, 0)
+os.dup2(os.open("../tickets", os.O_WRONLY), 1)
+os.execvp("p2popt", sys.argv[1:])' p2popt invite --nodes 3 mine.csv --label outcome $here || return 1
+    join 1 1 && logs 0 "Approve" && kill $pid0 && exits 0 1 && exits 1 1 && ! grep "The settings" 1.log
+}
+check "a y that was typed before a question approves nobody" typed_ahead
+
+hangup() {
+    set -- --allow-unmasked --allow-missing
+    scene hangup && via=nohup && invite --nodes 3 $here --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
+        --report-every 50 "$@" && join 1 1 "$@" && join 2 2 --follow "$@" && together &&
+        kill -HUP $pid1 $pid2 && together 3 && p2popt stop 0/mine-model/control && exits 0 0 && exits 1 0 && exits 2 0 &&
+        is "$(grep -h '^stopped after round' tickets 1.log 2.log | cut -d: -f1 | uniq -c | awk '{ print $1 }')" 3 "equal ends"
+}
+check "after nohup, a site outlasts a hangup" hangup
+via=
+
 late_start() {
     scene late && invite --nodes 3 $here && join 1 1 && join 2 2 --dry-run $here:"$(free_port)" && exits 2 0 &&
         [ ! -s 2/mine-model/sent.jsonl ] &&
@@ -181,6 +204,19 @@ hidden_guests() {
         said 1.log "the inviter has changed the settings" "topology: star"
 }
 check "the method is chosen for the endpoints of all sites" hidden_guests
+
+no_relay() {
+    scene other && port=$(free_port) && start web . python3 -c '
+import socket, sys, time
+server, held = socket.create_server(("127.0.0.1", int(sys.argv[1]))), []
+print("listens", flush=True)
+while True:
+    held.append(server.accept()[0])
+    time.sleep(0.2)
+    held[-1].send(b"HTTP/1.1 400 Bad Request\r\n")' "$port" && logs web listens && invite --nodes 3 --relay "127.0.0.1:$port" &&
+        exits 0 1 && said 0.log "expected a magic-wormhole-transit-relay" && [ ! -s tickets ] && kill $pidweb
+}
+check "no ticket names a server that is no relay" no_relay
 
 at_relay() {
     scene relay && port=$(free_port) && start relay . twist3 transitrelay --port="tcp:$port:interface=127.0.0.1" &&

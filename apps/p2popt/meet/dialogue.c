@@ -10,8 +10,7 @@
 #include <unistd.h>
 
 static int terminal = -1;
-static int is_open;  /* a question has no answer yet */
-static int is_shown; /* the cursor stands after that question */
+static int is_shown; /* the cursor stands after a question */
 
 int
 dialogue_open(int stdin_is_used)
@@ -54,11 +53,10 @@ p2p_status
 dialogue_ask(int again, const char *format, ...)
 {
     va_list arguments;
-    p2p_status st;
 
     if (terminal < 0)
         return P2P_EREFUSED;
-    if (!again && is_open) { /* an answer to the abandoned question must not count for this one */
+    if (!again) { /* what was typed before a question is no answer to it */
         dialogue_interrupt();
         tcflush(terminal, TCIFLUSH);
     }
@@ -70,7 +68,5 @@ dialogue_ask(int again, const char *format, ...)
         fflush(stderr);
         is_shown = 1;
     }
-    st = read_answer();
-    is_open = st == P2P_ETIMEDOUT;
-    return st;
+    return read_answer();
 }

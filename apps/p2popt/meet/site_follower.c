@@ -31,14 +31,17 @@ forward(int number)
         kill(child, number);
 }
 
+/* After nohup, SIGHUP stays ignored. */
 static void
 handle_signals(void (*handler)(int))
 {
     static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
     const struct sigaction action = { .sa_handler = handler };
+    struct sigaction before;
 
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
-        sigaction(numbers[i], &action, NULL);
+        if (sigaction(numbers[i], NULL, &before) == 0 && (numbers[i] != SIGHUP || before.sa_handler != SIG_IGN))
+            sigaction(numbers[i], &action, NULL);
 }
 
 /* The meeting has ended its threads, so the child may go on without exec. */

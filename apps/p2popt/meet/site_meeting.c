@@ -304,6 +304,8 @@ site_meeting_run_node(site_meeting *self)
     if (site_meeting_argument(self, "control") == NULL && control_socket_is_possible(self->folder.control))
         site_meeting_pass(self, "control", self->folder.control);
     print_restart(self);
+    if (is_interrupted) /* while the last messages of the meeting were on their way */
+        return command_failure(self->cmd, p2p_fail(P2P_EUSER, "stopped before the node has started"));
     progress_postpone();
     snprintf(descriptor, sizeof descriptor, "%d", self->meeting.listen_fd);
     if (self->meeting.listen_fd > 0)

@@ -95,18 +95,20 @@ on_signal(int number)
     p2p_node_suspend(running);
 }
 
-/* A log file takes SIGHUP for itself. */
+/* A log file takes SIGHUP for itself. After nohup, that signal stays ignored. */
 static void
 catch_signals(const node_run *run)
 {
     const int under_run = run->request.report_fd >= 0;
     struct sigaction action = { .sa_handler = under_run || run->request.is_launched ? on_signal_of_run : on_signal };
+    struct sigaction before;
     sigset_t mask;
 
     sigaction(SIGTERM, &action, NULL);
     if (!under_run)
         sigaction(SIGINT, &action, NULL);
-    if (!under_run && run->request.log == NULL)
+    if (!under_run && run->request.log == NULL && sigaction(SIGHUP, NULL, &before) == 0 &&
+        before.sa_handler != SIG_IGN)
         sigaction(SIGHUP, &action, NULL);
     action.sa_handler = SIG_IGN;
     sigaction(SIGPIPE, &action, NULL);
