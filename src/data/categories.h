@@ -1,7 +1,9 @@
 /*
  * The groups of rows that a sum over one column can single out.
  *
- *     a column of text, or a label with classes   one category for each level or class
+ *     a column of text                            each level, and the missing values, which are 0 in all its features
+ *     a label with classes                        each class
+ *     a column with one number                    this number, and the missing values, which get the pooled mean
  *     a column of numbers with a common value     this value, and all other values. A column of 0 and 1 is such a column
  *     another column of numbers                   all rows that have a value
  *
@@ -28,6 +30,9 @@ size_t p2pi_category_of(const p2pi_categories *self, double value);
 
 /** Returns a category with at least one and fewer than `least` rows, or self->count. */
 size_t p2pi_category_below(const p2pi_categories *self, size_t least);
+
+/** Returns 1 for the category of the missing values. */
+int p2pi_category_is_missing(const p2pi_categories *self, size_t category);
 
 /** A category in a message, such as `the level "male"` or `the value 1`. */
 void p2pi_category_mention(const p2pi_categories *self, size_t category, char *text, size_t cap);

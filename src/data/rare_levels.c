@@ -19,6 +19,15 @@ is_listed(const p2pi_scan *scan, size_t column, const char *name, const char *al
 }
 
 int
+p2pi_level_limit_covers(p2pi_level_limit limit, const p2pi_scan *scan, size_t column)
+{
+    const p2pi_grid *grid = &scan->table.grid;
+
+    return limit.rows > 1 &&
+           !is_listed(scan, column, grid->names != NULL ? grid->names[column] : NULL, limit.allowed);
+}
+
+int
 p2pi_level_limit_applies(p2pi_level_limit limit, const p2pi_scan *scan, size_t i)
 {
     const size_t column = p2pi_scan_is_table(scan) ? scan->table.roles.used[i] : P2PI_NO_COLUMN;
@@ -37,8 +46,7 @@ find_rare_auxiliary(p2pi_rare_level *out, const p2pi_scan *scan, p2pi_level_limi
     const size_t column = columns[kind] != P2PI_NO_COLUMN ? columns[kind] : columns[P2PI_EXPOSURES];
 
     for (size_t k = 0; k < codes->count && codes->count > 1 && codes->count <= P2PI_CODES_MAX; k++)
-        if (scan->rows - codes->of[k].rows < limit.rows &&
-            !is_listed(scan, column, grid->names != NULL ? grid->names[column] : NULL, limit.allowed)) {
+        if (scan->rows - codes->of[k].rows < limit.rows && p2pi_level_limit_covers(limit, scan, column)) {
             strcpy(out->level, "the set of unusual values");
             out->column = p2pi_column_title(grid, column);
             return 1;
@@ -49,10 +57,10 @@ find_rare_auxiliary(p2pi_rare_level *out, const p2pi_scan *scan, p2pi_level_limi
 void
 p2pi_rare_level_find(p2pi_rare_level *out, const p2pi_scan *scan, p2pi_level_limit limit)
 {
-    *out = (p2pi_rare_level){ { "" }, "", 0 };
+    *out = (p2pi_rare_level){ { "" }, "", 0, 0 };
     if (limit.rows > 1 && scan->table.grid.names_are_cells &&
         !is_listed(scan, P2PI_NO_COLUMN, "header", limit.allowed)) {
-        *out = (p2pi_rare_level){ { "header" }, "", 1 };
+        *out = (p2pi_rare_level){ { "header" }, "", 1, 0 };
         return;
     }
     for (size_t kind = 0; kind < P2PI_AUXILIARIES; kind++)
@@ -64,6 +72,7 @@ p2pi_rare_level_find(p2pi_rare_level *out, const p2pi_scan *scan, p2pi_level_lim
 
         if (rare == categories.count || !p2pi_level_limit_applies(limit, scan, i))
             continue;
+        out->is_missing = p2pi_category_is_missing(&categories, rare);
         p2pi_category_mention(&categories, rare, out->level, sizeof out->level);
         out->column = p2pi_scan_is_table(scan) ? p2pi_column_title(&scan->table.grid, scan->table.roles.used[i])
                                                : (p2pi_title){ "label" };
@@ -77,6 +86,11 @@ p2pi_rare_level_refuse(const p2pi_rare_level *self, p2pi_level_limit limit)
     if (self->is_header)
         return p2p_fail(P2P_EREFUSED, "the first line of its table looks like a row, which must not leave the site "
                                       "as names: use header=no, or start that node with --allow-rare header");
+    if (self->is_missing)
+        return p2p_fail(P2P_EREFUSED,
+                        "column %s has fewer than %zu missing values, whose rows can identify a person: use "
+                        "missing=drop, or start that node with --allow-rare %s",
+                        self->column.s, limit.rows, self->column.s);
     return p2p_fail(
         P2P_EREFUSED,
         "column %s has a level with fewer than %zu rows, which can identify a person: leave the column out "

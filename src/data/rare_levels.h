@@ -16,8 +16,11 @@ typedef struct {
     p2pi_title column; /* as the list of allowed columns names it; "": no level is rare */
     char level[80];    /* one of the rare categories, as p2pi_category_mention writes it */
     int is_header;     /* instead of a level, the names of the columns look like a row */
+    int is_missing;    /* the category is that of the missing values */
 } p2pi_rare_level;
 
+/** Returns 1 if the limit applies to this column of the grid of a table. */
+int p2pi_level_limit_covers(p2pi_level_limit limit, const p2pi_scan *scan, size_t column);
 /** Returns 1 if the limit applies to column i of the profile. */
 int p2pi_level_limit_applies(p2pi_level_limit limit, const p2pi_scan *scan, size_t i);
 

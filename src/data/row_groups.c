@@ -45,6 +45,17 @@ p2pi_row_groups_deal(uint8_t *groups, size_t rows, const double *labels, size_t 
     }
 }
 
+/* FNV-1a. */
+uint64_t
+p2pi_row_groups_digest(const p2pi_scan *scan)
+{
+    uint64_t digest = 0;
+
+    for (size_t j = 0; scan->groups != NULL && j < scan->rows; j++)
+        digest = (digest ^ scan->groups[j]) * 0x100000001b3;
+    return digest;
+}
+
 /* ---- the categories of all rows */
 
 typedef struct {
@@ -103,7 +114,7 @@ static size_t
 merge_categories(const arrangement *self, const limited_column *c, uint8_t lower, uint8_t upper)
 {
     uint8_t *groups = self->scan->groups;
-    size_t below[P2PI_LEVELS_MAX + 1] = { 0 }, above[P2PI_LEVELS_MAX + 1] = { 0 }, moved = 0;
+    size_t below[P2PI_LEVELS_MAX + 2] = { 0 }, above[P2PI_LEVELS_MAX + 2] = { 0 }, moved = 0;
 
     _Static_assert((int)P2PI_CLASSES_MAX <= (int)P2PI_LEVELS_MAX, "the counts have space for all classes");
     for (size_t j = 0; j < self->scan->rows; j++) {

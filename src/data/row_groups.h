@@ -32,4 +32,7 @@ void p2pi_row_groups_deal(uint8_t *groups, size_t rows, const double *labels, si
  */
 p2p_status p2pi_row_groups_arrange(p2pi_scan *scan, size_t folds, p2pi_level_limit limit);
 
+/** A digest of the groups of all rows. It is 0 if all are in group 0. */
+uint64_t p2pi_row_groups_digest(const p2pi_scan *scan);
+
 #endif

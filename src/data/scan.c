@@ -96,6 +96,7 @@ add_row(void *user, const p2pi_record *row)
     add_auxiliary(self, row->auxiliary);
     self->entries += self->counts[j] = (uint32_t)add_features(self, row);
     stir_row(&self->digest, row);
+    stir(&self->selection, self->table.counts.rows);
     return P2P_OK;
 }
 
@@ -189,6 +190,8 @@ complete(p2pi_scan *self)
     else if (p->columns[0].level_count == 0)
         p2pi_class_list_add(&p->classes, self->labels, self->rows);
     stir(&self->digest, p->scale);
+    for (const char *c = self->origin.input.param.na.s; *c != '\0'; c++)
+        stir(&self->selection, (unsigned char)*c);
     return self->sites != NULL ? order_sites(self) : P2P_OK;
 }
 

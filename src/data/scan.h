@@ -13,8 +13,9 @@ typedef struct {
     p2pi_guesses guesses;
     p2pi_arena *arena;
     p2pi_profile profile;
-    p2pi_codes *codes; /* of the columns of the profile */
-    uint64_t digest;   /* of the rows and of the options that change them. It is independent of the format */
+    p2pi_codes *codes;  /* of the columns of the profile */
+    uint64_t digest;    /* of the rows and of the options that change them. It is independent of the format */
+    uint64_t selection; /* digest of the places of the rows in the file, and of the words for a missing value */
     size_t rows, entries;
     p2pi_codes auxiliary[P2PI_AUXILIARIES]; /* of the weights, offsets, trials and times */
 

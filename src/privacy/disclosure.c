@@ -225,9 +225,9 @@ disclose(const p2p_node_config *config, const p2pi_shard_rule *rule, p2pi_scan *
     p2pi_breach breach;
     p2p_status st;
 
-    if ((st = p2pi_consent_find(&consent, config, scan)) != P2P_OK ||
-        (st = p2pi_site_limits_read(&limits, config, 1)) != P2P_OK ||
+    if ((st = p2pi_site_limits_read(&limits, config, 1)) != P2P_OK ||
         (st = p2pi_site_limits_apply(&limits, config->swarm, rule, scan, &breach)) != P2P_OK ||
+        (st = p2pi_consent_find(&consent, config, scan)) != P2P_OK ||
         (st = p2pi_disclosure_write(&site, &out->text)) != P2P_OK)
         return st;
     snprintf(out->consent, sizeof out->consent, "%s", consent.why);

@@ -4,26 +4,34 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Another model may use other columns of the same file. Its sums are over the same rows, unless it drops some. */
+/* Another model may use other columns of the same file. Its sums are over the same rows, unless it drops others. */
 static int
 has_other_rows(const p2pi_run_facts *now, const p2pi_run_facts *before)
 {
     const int is_same_file = now->file[0] != '\0' && strcmp(now->file, before->file) == 0;
+    const int is_same_selection = is_same_file && strcmp(now->selection, before->selection) == 0;
 
-    return now->rows != before->rows || (!is_same_file && strcmp(now->cells, before->cells) != 0);
+    return now->rows != before->rows || (!is_same_selection && strcmp(now->cells, before->cells) != 0);
 }
 
-/* The key `previous` begins with the size of the generation before. Later ranks are new. */
+/* A run with all rows is the sum of the groups, so it adds no new group. */
 static int
-is_new_site(const p2p_node_config *config)
+has_other_groups(const p2pi_run_facts *now, const p2pi_run_facts *before)
 {
-    const char *previous = p2p_swarm_get(config->swarm, "previous");
+    return now->groups[0] != '\0' && before->groups[0] != '\0' && strcmp(now->groups, before->groups) != 0;
+}
 
-    return previous != NULL && previous[0] != '\0' && config->rank >= strtoull(previous, NULL, 10);
+/* The key `previous` begins with the size of the generation before. Later ranks are new, and need a consent. */
+static size_t
+first_new_rank(const p2p_swarm *swarm)
+{
+    const char *previous = p2p_swarm_get(swarm, "previous");
+
+    return previous != NULL && previous[0] != '\0' ? strtoull(previous, NULL, 10) : p2p_swarm_size(swarm);
 }
 
 static void
-compare_runs(p2pi_consent *self, const p2pi_run_facts *before)
+compare_runs(p2pi_consent *self, const p2pi_run_facts *before, size_t old_sites)
 {
     if (has_other_rows(&self->facts, before))
         snprintf(self->why, sizeof self->why,
@@ -35,6 +43,15 @@ compare_runs(p2pi_consent *self, const p2pi_run_facts *before)
                  "the last run of the record had %zu sites and this one has %zu, so the difference of the two runs "
                  "reveals the sums of the missing sites, which must agree to this",
                  before->sites, self->facts.sites);
+    else if (old_sites > before->sites)
+        snprintf(self->why, sizeof self->why,
+                 "the last run of the record had %zu sites and this one has %zu, so the difference of the two runs "
+                 "reveals the sums of the new sites, which must agree to this",
+                 before->sites, self->facts.sites);
+    else if (has_other_groups(&self->facts, before))
+        snprintf(self->why, sizeof self->why,
+                 "an earlier run of the record had other held-out rows or folds, so the difference of the two runs "
+                 "reveals sums of the rows that have moved");
 }
 
 p2p_status
@@ -57,12 +74,12 @@ p2pi_consent_find(p2pi_consent *out, const p2p_node_config *config, const p2pi_s
                  "the run has no masks, because %s, so the neighbours will see the column sums and the gradients or "
                  "Hessians of this site, from which they may compute its rows",
                  unmasked);
-    else if (is_new_site(config))
+    else if (config->rank >= first_new_rank(config->swarm))
         snprintf(out->why, sizeof out->why,
                  "this site is new in this generation, so the earlier members can compute sums of the new sites as "
                  "the difference of the two generations");
     else if (before.rows > 0)
-        compare_runs(out, &before);
+        compare_runs(out, &before, first_new_rank(config->swarm));
     return P2P_OK;
 }
 

@@ -11,7 +11,11 @@ typedef struct {
     p2pi_run_facts facts; /* of this run; only with a record */
 } p2pi_consent;
 
-/** Compare the description with the conditions for masks, and the table with the last run of the record. P2P_EIO. */
+/**
+ * Compare the description with the conditions for masks, and the table with the last run of the record. P2P_EIO.
+ *
+ * @param scan after p2pi_site_limits_apply. It may be NULL if the config has no record.
+ */
 p2p_status p2pi_consent_find(p2pi_consent *out, const p2p_node_config *config, const p2pi_scan *scan);
 
 /** P2P_EINVAL if the run needs a consent that the config does not give. */

@@ -3,6 +3,7 @@
 #include "base/spec.h"
 #include "data/data_read.h"
 #include "data/row_groups.h"
+#include "privacy/heavy_rows.h"
 #include "problem/problems.h"
 #include "swarm/description.h"
 
@@ -128,6 +129,21 @@ check_levels(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *b
     return p2pi_rare_level_refuse(&rare, self->level);
 }
 
+static p2p_status
+check_weights(const p2pi_site_limits *self, const p2pi_problem_vt *problem, p2pi_scan *scan)
+{
+    p2pi_title column;
+    const p2p_status st =
+        p2pi_heavy_rows_find(&column, scan, problem != NULL ? problem->entry.name : "", self->level);
+
+    if (st != P2P_OK || column.s[0] == '\0')
+        return st;
+    return p2p_fail(P2P_EREFUSED,
+                    "column %s gives most of the weight to fewer than %zu rows, whose sums can identify a person: "
+                    "check its role and its units, or start that node with --allow-rare %s",
+                    column.s, self->level.rows, column.s);
+}
+
 p2p_status
 p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, const p2pi_shard_rule *rule,
                        p2pi_scan *scan, p2pi_breach *breach)
@@ -141,8 +157,9 @@ p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, con
         p2pi_profile_forget_classes(&scan->profile);
     p2pi_rare_codes_forget(&scan->profile, self->level);
     if ((st = check_sites(self, swarm)) == P2P_OK && (st = check_rows(self, scan, breach)) == P2P_OK &&
-        (st = check_levels(self, scan, breach)) == P2P_OK)
-        st = p2pi_row_groups_arrange(scan, rule->folds, self->level);
+        (st = check_levels(self, scan, breach)) == P2P_OK &&
+        (st = p2pi_row_groups_arrange(scan, rule->folds, self->level)) == P2P_OK)
+        st = check_weights(self, problem, scan);
     if (st != P2P_EINVAL && st != P2P_EREFUSED)
         return st;
     breach->error.status = st;
@@ -169,19 +186,35 @@ smallest_pool(const p2p_data *data, size_t rank)
     return floor((double)(all - largest) * (double)data->total / (double)all);
 }
 
+/* The sums of the fits without each fold give the sums of each fold. The result is 1 without folds. */
+static double
+smallest_fold(const p2p_data *data)
+{
+    size_t rows[P2PI_HELD_OUT] = { 0 }, least = data->rows.rows;
+
+    for (size_t j = 0; data->folds != NULL && j < data->rows.rows; j++)
+        rows[data->folds[j]]++;
+    for (size_t f = 0; f < P2PI_HELD_OUT; f++)
+        least = rows[f] > 0 && rows[f] < least ? rows[f] : least;
+    return (double)least / (double)data->rows.rows;
+}
+
 p2p_status
 p2pi_site_limits_parameters(const p2pi_site_limits *self, const p2p_swarm *swarm, size_t rank, const p2p_data *data,
                             size_t parameters)
 {
     const int is_masked = p2p_swarm_unmasked(swarm) == NULL;
-    const double rows = is_masked ? smallest_pool(data, rank) : (double)data->rows.rows;
+    const int has_folds = data->folds != NULL;
+    const double rows =
+        round(smallest_fold(data) * (is_masked ? smallest_pool(data, rank) : (double)data->rows.rows));
     const double needed = (double)parameters / rows;
 
     if (needed <= self->parameters)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL,
-                    "the model has %zu parameters for the %.0f rows of %s: expected at most %g per row: use fewer "
-                    "columns, or start that node with --limits parameters=%.0f%s",
-                    parameters, rows, is_masked ? "all sites without the largest other one" : "its table",
-                    self->parameters, ceil(needed <= 1 ? 100 * needed : needed), needed <= 1 ? "%" : "");
+                    "the model has %zu parameters for the %.0f rows of %s%s: expected at most %g per row: use fewer "
+                    "columns%s, or start that node with --limits parameters=%.0f%s",
+                    parameters, rows, has_folds ? "one fold of " : "",
+                    is_masked ? "all sites without the largest other one" : "its table", self->parameters,
+                    has_folds ? " or folds" : "", ceil(needed <= 1 ? 100 * needed : needed), needed <= 1 ? "%" : "");
 }

@@ -2,6 +2,7 @@
 
 #include "base/fail.h"
 #include "base/json/json_values.h"
+#include "data/row_groups.h"
 #include "wire/short_header.h"
 
 #include <errno.h>
@@ -48,8 +49,13 @@ hash_file(const char *path, char *text, size_t cap)
 void
 p2pi_run_facts_of(p2pi_run_facts *out, const p2p_swarm *swarm, const p2pi_scan *scan)
 {
-    *out = (p2pi_run_facts){ scan->rows, p2p_swarm_size(swarm), "", "" };
+    const unsigned long long groups = p2pi_row_groups_digest(scan);
+
+    *out = (p2pi_run_facts){ .rows = scan->rows, .sites = p2p_swarm_size(swarm) };
     snprintf(out->cells, sizeof out->cells, "%016llx", (unsigned long long)scan->digest);
+    snprintf(out->selection, sizeof out->selection, "%016llx", (unsigned long long)scan->selection);
+    if (groups != 0)
+        snprintf(out->groups, sizeof out->groups, "%016llx", groups);
     if (sodium_init() >= 0)
         hash_file(scan->origin.input.file, out->file, sizeof out->file);
 }
@@ -86,15 +92,19 @@ read_line(reading *self, const char *line)
     json_t *entry = json_loads(line, 0, NULL), *sites;
     history *h =
         json_integer_value(json_object_get(entry, "rank")) == (json_int_t)self->rank ? &self->own : &self->earlier;
-    const char *cells, *file;
+    const char *cells, *selection, *groups, *file;
     json_int_t rows;
 
-    if (json_unpack(entry, "{s:I, s:o, s:s, s:s}", "rows", &rows, "sites", &sites, "cells_digest", &cells,
-                    "file_hash", &file) == 0) {
+    if (json_unpack(entry, "{s:I, s:o, s:s, s:s, s:s, s:s}", "rows", &rows, "sites", &sites, "cells_digest", &cells,
+                    "selection_digest", &selection, "groups_digest", &groups, "file_hash", &file) == 0) {
         const int is_neighbour = h != &self->own && json_equal(sites, self->sites);
 
-        h->started = (p2pi_run_facts){ is_neighbour ? 0 : (size_t)rows, json_array_size(sites), "", "" };
+        h->started = (p2pi_run_facts){ .rows = is_neighbour ? 0 : (size_t)rows, .sites = json_array_size(sites) };
         snprintf(h->started.cells, sizeof h->started.cells, "%s", cells);
+        snprintf(h->started.selection, sizeof h->started.selection, "%s", selection);
+        snprintf(h->started.groups, sizeof h->started.groups, "%s", groups);
+        if (groups[0] == '\0')
+            memcpy(h->started.groups, h->last.groups, sizeof h->started.groups);
         snprintf(h->started.file, sizeof h->started.file, "%s", file);
     } else if (json_is_true(json_object_get(entry, "from_rows")))
         h->last = h->started;
@@ -156,11 +166,12 @@ begin_line(FILE *file)
 static int
 write_start(FILE *file, const p2p_swarm *swarm, size_t rank, const p2pi_run_facts *facts, const char *disclosure)
 {
-    json_t *start = json_pack("{s:s, s:s, s:I, s:b, s:o, s:I, s:s, s:s, s:o, s:o}", "time", format_time(time(NULL)).s,
-                              "event", "start", "rank", (json_int_t)rank, "masked", p2p_swarm_unmasked(swarm) == NULL,
-                              "data", json_text(p2p_swarm_get(swarm, "data")), "rows", (json_int_t)facts->rows,
-                              "cells_digest", facts->cells, "file_hash", facts->file, "sites", sites_of(swarm),
-                              "disclosure", json_text(disclosure));
+    json_t *start =
+        json_pack("{s:s, s:s, s:I, s:b, s:o, s:I, s:s, s:s, s:s, s:s, s:o, s:o}", "time", format_time(time(NULL)).s,
+                  "event", "start", "rank", (json_int_t)rank, "masked", p2p_swarm_unmasked(swarm) == NULL, "data",
+                  json_text(p2p_swarm_get(swarm, "data")), "rows", (json_int_t)facts->rows, "cells_digest",
+                  facts->cells, "selection_digest", facts->selection, "groups_digest", facts->groups, "file_hash",
+                  facts->file, "sites", sites_of(swarm), "disclosure", json_text(disclosure));
     int written;
 
     begin_line(file);

@@ -12,14 +12,18 @@
 /** The facts by which a site compares two runs. They never leave the site. */
 typedef struct {
     size_t rows, sites;
-    char cells[17]; /* digest of the columns that the run uses */
-    char file[33];  /* hash of the bytes of the file; "": it is unknown */
+    char cells[17];     /* digest of the columns that the run uses */
+    char selection[17]; /* digest of the rows that it keeps, and of the words for a missing value */
+    char groups[17];    /* digest of the held-out rows and the folds; "": there are none */
+    char file[33];      /* hash of the bytes of the file; "": it is unknown */
 } p2pi_run_facts;
 
+/** The limits of the site must have arranged the groups of the scan. */
 void p2pi_run_facts_of(p2pi_run_facts *out, const p2p_swarm *swarm, const p2pi_scan *scan);
 
 /**
  * Find the last run of a record in which sums have left the site. out->rows is 0 if there is none. P2P_EIO.
+ * out->groups is that of the last run which had groups.
  *
  * The nodes of one machine may share a record, and a site may have had another rank in an earlier swarm. A run of
  * another rank therefore counts only if this rank has none, and if it belongs to another swarm.

@@ -67,6 +67,15 @@ returns() {
 }
 check "the sites wait for a killed one, show no values of their own, and get the same result" returns
 
+# The limit moves rows between the folds.
+other_folds() {
+    describe logistic --shard own:folds=4 && start 0 && start 1 && start 2 --kill-after 1 --limits level-rows=4,parameters=1 &&
+        ends "$pid2" 60 && start 2 --allow-unmasked && ends "$pid2" 60 && is "$status" 1 status &&
+        said 2.err "has changed since this masked run began" &&
+        start 2 --allow-unmasked --limits level-rows=4,parameters=1 && all_end_with 0
+}
+check "a site cannot return with other folds" other_folds
+
 stays_away() {
     describe logistic:lambda=0.01 --connect-timeout 5 && start 0 && start 1 && start 2 --kill-after 2 || return 1
     ends "$pid0" 60

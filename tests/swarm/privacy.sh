@@ -42,7 +42,7 @@ swarm() {
         ends="$ends$status"
     done
 }
-alone() { (node 1 "$@") >1.out 2>1.err; }
+alone() { (cd 1 && exec timeout 60 "$P2POPT" node --swarm ../swarm.yaml --output out --rank 1 "$@") >1.out 2>1.err; }
 trains() { swarm "$@" && is "$(echo $ends | tr -d 0)" "" "statuses $ends" || { cat ?.err; return 1; }; }
 # refuses STATUS TEXT [OPTION]...: site 1 refuses, and the other sites learn why.
 refuses() {
@@ -84,6 +84,51 @@ weights() {
     is $? 2 status && said 1.err "has 5 rows"
 }
 check "or give them the weight 0" weights
+dry_run_refuses() { # TEXT [OPTION]...
+    text=$1
+    shift
+    alone --dry-run "$@"
+    [ $? != 0 ] && said 1.err "$text"
+}
+# The intercept minus the sums of all levels would be this row.
+gap() {
+    tables "$1" && describe 3 --data csv:label=ill,missing=mean$3:mine.csv &&
+        dry_run_refuses "missing values of column \"$2\"" && alone --dry-run --allow-rare $2
+}
+check "the missing values of a column of text count as a level" gap 'if (j == 7) sex = ""' sex
+check "so a description cannot call a rare level missing" gap 'if (j == 7) sex = "other"' sex ,na=other
+check "they also count in a column with one number" gap 'treated = j == 7 ? "" : 0' treated
+# A weight of exp(j) leaves the last row in the Hessian, and little else.
+heavy_row() { # AWK OPTION PROBLEM
+    tables "$1; treated = j % 4" && describe 3 --data csv:label=treated,skip=ill,$2=glucose:mine.csv --problem $3 &&
+        dry_run_refuses 'column "glucose" gives most of the weight' && alone --dry-run --allow-rare glucose
+}
+check "weights cannot single out a row" heavy_row 'glucose = 3 ^ (j % 39)' weight ridge
+check "nor can an offset" heavy_row 'glucose = 1000 + j' offset poisson
+other_offsets() {
+    tables 'glucose = 20 + j' && describe 3 --data csv:label=ill,offset=glucose:mine.csv &&
+        refuses 1 'column "glucose" gives most of the weight' && sent_no_sums &&
+        describe 3 --data csv:label=treated,skip=ill,offset=glucose:mine.csv --problem ridge && alone --dry-run
+}
+check "an offset is a weight in logistic regression, but not in a linear model" other_offsets
+# The sums of the fits without each fold give the Hessian of each fold.
+small_folds() {
+    tables && describe 3 --shard own:folds=4 --problem ridge --data csv:label=glucose,use=treated:mine.csv &&
+        refuses 2 "of one fold of all sites without" --limits parameters=9% && rm -r ?/out &&
+        describe 3 --shard own:folds=2 --problem ridge --data csv:label=glucose,use=treated:mine.csv &&
+        trains --limits parameters=9%
+}
+check "the limit for parameters holds for each fold" small_folds
+# The only complete row of site 1 would be its first vector.
+values() {
+    tables 'if (j != 7) glucose = ""' &&
+        describe 3 --problem consensus --method choco-gossip --connect-timeout 4 --data csv:label=treated,use=glucose,missing=drop:mine.csv || return 1
+    alone
+    is $? 2 status && said 1.err "--allow-unmasked" || return 1
+    alone --allow-unmasked
+    is $? 2 status && said 1.err "fewer than 11 rows"
+}
+check "the problem consensus, which sends a row, has the consent and the limits" values
 no_key() {
     describe 3 && echo "limits: none" >>swarm.yaml && alone
     is $? 2 status && said 1.err '"limits"'
@@ -126,6 +171,10 @@ same_table() {
 check "another model of the same table needs no consent" same_table
 dropped() { describe 3 --data csv:label=ill,missing=drop:mine.csv && needs_consent "(40 rows, now 39)"; }
 check "a model that drops a row needs it" dropped
+value_as_missing() { describe 3 --data csv:label=ill,missing=mean,na=4.3/NA/:mine.csv && needs_consent "has changed"; }
+check "so does a model that reads a value as missing" value_as_missing
+more_sites() { describe 4 && needs_consent "had 3 sites and this one has 4"; }
+check "a run with more sites needs it, unless it is a new generation" more_sites
 fewer_sites() {
     cp 1/out/sent.jsonl kept && describe 3 && sed -i 's/"sites":\[/&{},/' 1/out/sent.jsonl &&
         needs_consent "had 4 sites and this one has 3" && mv kept 1/out/sent.jsonl
@@ -147,6 +196,17 @@ new_site() {
         sed -i 's/"1:0"/"2:0"/' swarm.yaml && alone --dry-run && ! grep "needs --allow" 1.out
 }
 check "a new generation needs it only at the new sites" new_site
+other_row() {
+    tables 'if (j == 7) glucose = ""; if (j == 8) treated = ""' &&
+        describe 3 --data csv:label=ill,missing=drop,use=sex/glucose:mine.csv && trains &&
+        describe 3 --data csv:label=ill,missing=drop,use=sex/treated:mine.csv && needs_consent "has changed"
+}
+check "a model that drops another row needs it" other_row
+other_split() {
+    tables && describe 3 --shard own:validation=20 && trains && trains && describe 3 && trains &&
+        describe 3 --shard own:validation=21 && needs_consent "other held-out rows or folds"
+}
+check "so do other held-out rows, also after a run with all rows" other_split
 
 # ---- the dry run and the record
 

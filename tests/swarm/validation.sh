@@ -10,6 +10,7 @@ describe() { # SHARD [OPTION]...
 }
 train() { # [OPTION]...
     rank=0 pids=
+    rm -f ./*/out/sent.jsonl
     for site in ulm bonn hof; do
         (cd $site && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --rank $rank --output out --force \
             --certificate ../swarm/node-$rank.cert_secret "$@") >$site.out 2>$site.err &
@@ -61,7 +62,7 @@ limited() {
 check "with the default limits, no bin has one or two rows of a class, and the AUC is near" limited
 unmasked() {
     describe own:validation=25%,folds=5 --topology path --method nids --compressor identity --tolerance 1e-18 --rounds 9000 &&
-        train --limits level-rows=1 --allow-unmasked && chooses 1e-6
+        train --limits level-rows=1,parameters=50% --allow-unmasked && chooses 1e-6
 }
 check "sites without masks get the same numbers" unmasked
 

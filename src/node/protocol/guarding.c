@@ -2,6 +2,7 @@
 
 #include "privacy/disclosure.h"
 #include "privacy/site_consent.h"
+#include "problem/problems.h"
 
 #include <stdlib.h>
 
@@ -47,13 +48,22 @@ open_record(p2pi_machine *self, const p2p_node_config *config, const p2pi_run_fa
     return st;
 }
 
+/* A program may have read the table itself, and made a built-in problem of it. */
+static int
+has_own_table(const p2pi_machine *self)
+{
+    const p2p_problem *problem = self->given.problem;
+
+    return self->given.scan != NULL || (problem != NULL && problem->data != NULL && problem->data->own);
+}
+
 p2p_status
 p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config)
 {
     p2pi_consent consent;
     p2p_status st;
 
-    if (self->given.scan == NULL)
+    if (!has_own_table(self))
         return P2P_OK;
     if ((st = p2pi_consent_find(&consent, config, self->given.scan)) != P2P_OK ||
         (st = p2pi_consent_check(&consent, config)) != P2P_OK)

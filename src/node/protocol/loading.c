@@ -127,6 +127,14 @@ find_empty_column(p2pi_machine *self, p2p_status scanned)
     return defer(self, st);
 }
 
+/* Any other problem refuses the table when it is made, so nothing leaves the site. */
+static int
+can_use_own_table(const p2pi_problem_vt *problem)
+{
+    return problem != NULL && (problem->traits & (P2PI_PROBLEM_DATA | P2PI_PROBLEM_VALUES)) &&
+           !(problem->traits & P2PI_PROBLEM_WHOLE);
+}
+
 static p2p_status
 read_data(p2pi_machine *self, const p2p_node_config *config)
 {
@@ -143,8 +151,7 @@ read_data(p2pi_machine *self, const p2p_node_config *config)
         return st;
     if (rule.folds > 0 && (st = check_folds(self)) != P2P_OK)
         return st;
-    if (!rule.own || problem == NULL ||
-        (problem->traits & (P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE)) != P2PI_PROBLEM_DATA)
+    if (!rule.own || !can_use_own_table(problem))
         return p2pi_data_read(&self->given.data, &self->given.held_out, v->data.s, &shard);
     if ((st = p2pi_own_table_scan(&self->given.scan, node->swarm, node->rank, &rule)) != P2P_OK)
         return st == P2P_EPARSE ? find_empty_column(self, st) : st;

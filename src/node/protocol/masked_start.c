@@ -3,6 +3,7 @@
 #include "collective/fixed_point.h"
 #include "data/profile_shares.h"
 #include "data/profile_sum.h"
+#include "data/row_groups.h"
 #include "data/site_comparison.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/engine_setup.h"
@@ -37,15 +38,17 @@ check_settings(const p2pi_machine *self)
     return P2P_OK;
 }
 
-/* The rows of a scan are not yet scaled, so the digest is known before anything is sent. */
+/* The rows of a scan are not yet scaled, so the digest is known before anything is sent. Other limits make other folds. */
 static p2pi_rows_digest
 digest_of(const p2pi_machine *self)
 {
     p2pi_rows_digest digest = { { 0 } };
 
-    if (self->given.scan != NULL)
-        memcpy(digest.bytes, &self->given.scan->digest, sizeof self->given.scan->digest);
-    else if (self->given.problem != NULL && self->given.problem->data != NULL)
+    if (self->given.scan != NULL) {
+        const uint64_t parts[] = { self->given.scan->digest, p2pi_row_groups_digest(self->given.scan) };
+
+        memcpy(digest.bytes, parts, sizeof parts);
+    } else if (self->given.problem != NULL && self->given.problem->data != NULL)
         digest = p2pi_rows_digest_of(self->given.problem->data);
     return digest;
 }

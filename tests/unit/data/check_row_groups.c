@@ -1,9 +1,10 @@
-/* The held-out rows, the folds and the bins of a site meet its limit for levels. */
+/* The held-out rows, the folds and the bins of a site meet its limit for levels. privacy.sh tests the tool. */
 #include "data/data_read.h"
 #include "data/row_groups.h"
 #include "runner.h"
 #include "validation/score_bins.h"
 
+#include <p2popt/node.h>
 #include <p2popt/random.h>
 #include <stdio.h>
 
@@ -94,6 +95,33 @@ START_TEST(no_bin_has_a_rare_class)
 }
 END_TEST
 
+START_TEST(the_problem_of_a_program_needs_the_consent)
+{
+    const p2p_shard shard = { sizeof shard, 2, 0, "own" };
+    p2p_node_config config = { .size = sizeof config };
+    FILE *file = fopen("f", "w");
+    p2p_data *data;
+    p2p_node *node;
+
+    fputs("1,2\n3,5\n", file);
+    fclose(file);
+    ck_ok(p2p_data_read(&data, "csv:f", &shard));
+    ck_ok(p2p_problem_new(&config.problem, "ridge:lambda=1", data, P2P_F64, 0, 2, 0));
+    ck_ok(p2p_swarm_new(&config.swarm));
+    ck_ok(p2p_swarm_set(config.swarm, "security", "none"));
+    ck_ok(p2p_swarm_set(config.swarm, "method", "dgd"));
+    ck_ok(p2p_swarm_add(config.swarm, "ipc://a", NULL));
+    ck_ok(p2p_swarm_add(config.swarm, "ipc://b", NULL));
+    ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "the run has no masks");
+    config.allow_unmasked = 1;
+    ck_ok(p2p_node_new(&node, &config));
+    p2p_node_destroy(&node);
+    p2p_swarm_destroy(&config.swarm);
+    p2p_problem_destroy(&config.problem);
+    p2p_data_destroy(&data);
+}
+END_TEST
+
 Suite *
 row_groups_suite(void)
 {
@@ -103,6 +131,7 @@ row_groups_suite(void)
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_loop_test(tc, no_group_has_a_rare_level, 0, 40);
     tcase_add_loop_test(tc, no_bin_has_a_rare_class, 0, 20);
+    tcase_add_test(tc, the_problem_of_a_program_needs_the_consent);
     suite_add_tcase(suite, tc);
     return suite;
 }
