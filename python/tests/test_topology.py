@@ -13,6 +13,18 @@ from p2popt import InvalidArgument, Topology
 nx = pytest.importorskip("networkx")
 
 
+@pytest.mark.parametrize("axes", [2, 3])
+def test_geometric_joins_the_positions_within_range(axes, tmp_path):
+    places = np.random.default_rng(axes).uniform(-50, 50, (60, axes))
+    np.savetxt(tmp_path / "places", places, delimiter=", ")
+    graph = Topology(f"geometric:range=45,file={tmp_path}/places", 60).to_networkx()
+    distances = np.linalg.norm(places[:, None] - places, axis=2)
+    assert sorted(graph.edges) == [(u, v) for u, v in np.argwhere(distances <= 45) if u < v]
+    least = nx.minimum_spanning_tree(nx.from_numpy_array(distances))
+    graph = Topology(f"geometric:file={tmp_path}/places", 60).to_networkx()
+    assert max(distances[edge] for edge in graph.edges) == max(distances[edge] for edge in least.edges)
+
+
 def test_a_graph_keeps_its_names_and_gets_metropolis_weights():
     graph = nx.les_miserables_graph()
     topology = Topology.from_networkx(graph)
