@@ -11,6 +11,7 @@ p2poptinclude_HEADERS += \
 	include/p2popt/health.h \
 	include/p2popt/kernels.h \
 	include/p2popt/launch.h \
+	include/p2popt/local.h \
 	include/p2popt/masks.h \
 	include/p2popt/meeting.h \
 	include/p2popt/method.h \

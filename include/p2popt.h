@@ -14,8 +14,9 @@
 #include <p2popt/health.h>
 #include <p2popt/kernels.h>
 #include <p2popt/launch.h>
-#include <p2popt/meeting.h>
+#include <p2popt/local.h>
 #include <p2popt/masks.h>
+#include <p2popt/meeting.h>
 #include <p2popt/method.h>
 #include <p2popt/model.h>
 #include <p2popt/monitor.h>

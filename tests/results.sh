@@ -34,7 +34,8 @@ record() {
 }
 
 lists_every_method() {
-    "$P2POPT" list methods --json | sed -n 's/.*"name": *"\([^"]*\)".*/\1/p' >names
+    "$P2POPT" list methods --json | sed -n 's/.*"name": *"\([^"]*\)".*/\1/p' |
+        grep -vx admm >names # its problems come from programs
     cut -d ' ' -f 4 "$table" >recorded
     [ -s names ] && ! grep -vxFf recorded names
 }

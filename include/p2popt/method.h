@@ -414,7 +414,7 @@ typedef struct {
     uint32_t node;
     double weight;  /* w_ij */
     p2p_view v;     /* no data: the node sent p2p_nothing */
-    p2p_vec stored; /* P2P_STORED: the stored vector of the node */
+    p2p_vec stored; /* P2P_STORED: the stored vector of the node. Gossip with references: its reference */
 } p2p_heard;
 
 /**

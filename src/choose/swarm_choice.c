@@ -8,6 +8,7 @@
 #include "swarm/tolerate.h"
 
 #include <math.h>
+#include <p2popt/local.h>
 #include <p2popt/units.h>
 #include <stdio.h>
 #include <string.h>
@@ -272,12 +273,24 @@ choose_masked(decision *self, const char *method, double seconds)
     return self->status;
 }
 
+/* The copies of the problem need the edges of the description, so the topology stays. */
+static p2p_status
+choose_admm(decision *self)
+{
+    self->situation.choice.reason[0] = '\0';
+    set(self, "method", "admm");
+    EXPLAIN(self, ", because the problem has local variables");
+    return self->status;
+}
+
 static p2p_status
 choose(decision *self)
 {
     double seconds;
     const char *masked = p2pi_masked_choice(self->swarm, &self->situation, &seconds);
 
+    if (p2p_local_table(self->situation.choice.problem) != NULL)
+        return choose_admm(self);
     if (masked != NULL)
         return choose_masked(self, masked, seconds);
     if (has(self, P2PI_IF_TOLERATE))

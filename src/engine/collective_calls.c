@@ -222,7 +222,7 @@ read_member(const p2p_collective *c, size_t j, p2p_heard *out)
     const p2p_vec v = p2pi_comm_scratch(c->comm, c->shape);
 
     *out = (p2p_heard){ .node = c->comm->group.member[j].node, .weight = c->comm->group.weight[j] };
-    if (c->memory == P2P_STORED)
+    if (c->memory == P2P_STORED || (c->memory == P2P_REFERENCE && c->route == &p2pi_route_gossip))
         out->stored = p2pi_state_of(c->references, j);
     if (c->used->message[j].len == 0)
         return 1;

@@ -170,7 +170,7 @@ p2pi_counts p2pi_engine_counts(const p2pi_engine *self);
 size_t p2pi_engine_shares(const p2pi_engine *self, const p2p_site_share **shares);
 
 p2p_view p2pi_engine_iterate(const p2pi_engine *self);
-/** Between two rounds. Without traits.concludes, the result has no bound. */
+/** Between two rounds. Without `conclude` of the method, the result has no bound. */
 p2p_conclusion p2pi_engine_conclusion(const p2pi_engine *self);
 /** Returns the personalised model, or a view without data. */
 p2p_view p2pi_engine_personal(const p2pi_engine *self);

@@ -29,7 +29,7 @@ p2pi_engine_conclusion(const p2pi_engine *self)
     const p2pi_part *part = p2pi_first_part(self);
     p2p_conclusion out = { .bound = NAN, .value = NAN };
 
-    if (self->traits.concludes)
+    if (part->method->conclude != NULL)
         part->method->conclude(part->options, &out);
     return out;
 }

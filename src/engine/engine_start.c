@@ -8,6 +8,7 @@
 
 #include <math.h>
 #include <p2popt/average.h>
+#include <p2popt/local.h>
 #include <stdlib.h>
 
 static p2p_status
@@ -115,7 +116,7 @@ traits_of(const p2pi_parts *parts)
     t.centre = g->graph == P2PI_STAR && g->rank == 0 && g->degree > (t.common ? 0 : 1);
     t.repeats = g->graph != P2PI_STAR && p2pi_resync_has_common(&first->comm);
     t.uniform = (!(first->uses & P2PI_USES_ROOT) || g->graph == P2PI_COMPLETE) && (g->sends == NULL || g->tracked);
-    t.concludes = first->method->conclude != NULL;
+    t.concludes = first->method->conclude != NULL && !(first->method->traits & P2P_METHOD_LOCAL);
     t.divided = parts->count > 1;
     for (size_t i = 0; i < parts->count; i++) {
         const p2pi_comm *comm = &parts->at[i]->comm;

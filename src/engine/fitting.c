@@ -3,6 +3,7 @@
 #include "base/option_value.h"
 #include "base/text.h"
 
+#include <p2popt/local.h>
 #include <string.h>
 
 static int
@@ -60,6 +61,29 @@ declared_topology(const p2pi_part *part)
 }
 
 static p2p_status
+declared_variables(const p2pi_part *part)
+{
+    const int wants = (part->method->traits & P2P_METHOD_LOCAL) != 0;
+    const int has = p2p_local_table(part->context.problem) != NULL;
+
+    if (has && !wants)
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\" needs one common vector: the problem has local variables; use admm",
+                        part->setting.method);
+    if (wants && !has)
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"%s\" needs a problem with local variables: problem \"%s\" has one common vector; use "
+            "cold, or see p2popt-local(7)",
+            part->setting.method, p2p_problem_spec(part->context.problem));
+    if (has && part->comm.screening.robust)
+        return p2p_fail(P2P_ENOTSUP,
+                        "aggregator \"%s\" compares the vectors of nodes: the problem has local variables; use mean",
+                        part->setting.aggregator);
+    return P2P_OK;
+}
+
+static p2p_status
 declared_problem(const p2pi_part *part)
 {
     static const char for_games[] = "or, on topology star or complete, extragradient, frb or masha1";
@@ -85,7 +109,8 @@ p2pi_fits_declared(const p2pi_part *part, unsigned compressor_traits)
 {
     p2p_status st;
 
-    if ((st = declared_compressor(part, compressor_traits)) != P2P_OK || (st = declared_topology(part)) != P2P_OK)
+    if ((st = declared_variables(part)) != P2P_OK || (st = declared_compressor(part, compressor_traits)) != P2P_OK ||
+        (st = declared_topology(part)) != P2P_OK)
         return st;
     return declared_problem(part);
 }

@@ -3,6 +3,7 @@
 
 #include "base/decimal.h"
 
+#include <p2popt/local.h>
 #include <p2popt/random.h>
 #include <stdarg.h>
 
@@ -106,6 +107,12 @@ p2p_duals_blend(p2p_context *m, p2p_duals *duals, double a, const p2p_duals *oth
 }
 
 /* ---- parameters */
+
+const p2p_topology *
+p2p_graph(const p2p_context *m)
+{
+    return p2pi_part_of(m)->comm.group.topology;
+}
 
 /* The engine needs the last place for its own number. */
 p2p_status

@@ -15,6 +15,8 @@ libcore_la_SOURCES += %D%/parallel/paced_steps.c %D%/parallel/paced_steps.h
 # Nodes that talk to their neighbours.
 libcore_la_SOURCES += \
 	%D%/gossip/acold.c \
+	%D%/gossip/admm.c %D%/gossip/admm_edge.c %D%/gossip/admm_edge.h \
+	%D%/gossip/couplings.c %D%/gossip/couplings.h \
 	%D%/gossip/chebyshev.c %D%/gossip/chebyshev.h \
 	%D%/gossip/choco.c \
 	%D%/gossip/choco_opt.c \

@@ -10,6 +10,8 @@ libcore_la_SOURCES += \
 	%D%/likelihood.c %D%/likelihood.h \
 	%D%/linear.c \
 	%D%/linear_losses.c %D%/linear_losses.h \
+	%D%/local_evidence.c %D%/local_evidence.h \
+	%D%/local_problem.c \
 	%D%/matfac.c \
 	%D%/minibatch.c \
 	%D%/mlp.c \

@@ -55,7 +55,7 @@ EOF
     cat "m-$method.err"
     return 1
 }
-"$P2POPT" list methods | awk '{ print $1 }' | grep -v -e pairwise -e '^$' -e : >methods
+"$P2POPT" list methods | awk '{ print $1 }' | grep -v -e pairwise -e admm -e '^$' -e : >methods
 [ "$(wc -l <methods)" -ge 60 ] || echo "Bail out! only $(wc -l <methods) methods"
 while read -r method; do
     check "$method resumes" one_method </dev/null

@@ -1,10 +1,11 @@
 #include "node/agreement/optimality.h"
 
 #include "node/agreement/check_schedule.h"
-#include "problem/bound.h"
+#include "problem/local_evidence.h"
 
 #include <float.h>
 #include <math.h>
+#include <p2popt/local.h>
 #include <string.h>
 
 enum { NO_WAVE, SCHEDULE, ITERATES, POINT, GRADIENTS };
@@ -32,7 +33,7 @@ _Static_assert(sizeof(payload) == 120, "a message has no padding");
 
 enum { NO_CHILD, CHILD, AWAITED_CHILD };
 
-/* The state has no pointers, so that a checkpoint can copy it. The point, the sum and the roles follow it. */
+/* The state has no pointers, so that a checkpoint can copy it. The point, the sum, the own x and the roles follow it. */
 typedef struct {
     schedule schedule;
     uint32_t wave, unsent; /* the last wave that has reached this node; the wave to send in the next hop */
@@ -51,6 +52,12 @@ struct p2pi_optimality {
     p2p_problem *problem;
     state *s;
     p2p_vec point, sum, work;
+    struct {
+        p2p_vec x;       /* from the round in which the iterates were copied; no entries: the variables are common */
+        double residual; /* the largest one since that round */
+        double *work;
+        int has_warned;
+    } local;
     uint8_t *role;  /* of each neighbour */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
     int loaded;     /* the sum of the gradients is partly from a checkpoint */
@@ -69,7 +76,7 @@ vector_bytes(const p2pi_optimality *self)
 void *
 p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
 {
-    *bytes = sizeof(state) + 2 * vector_bytes(self) + self->node->near.degree;
+    *bytes = sizeof(state) + 2 * vector_bytes(self) + self->local.x.dim * sizeof(double) + self->node->near.degree;
     return self->s;
 }
 
@@ -79,9 +86,15 @@ p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_proble
     const p2p_vec shape = { NULL, node->dim, node->type };
     p2pi_optimality *self = P2PI_COMPONENT(p2pi_optimality, node, .outbox = outbox, .problem = problem,
                                            .point = shape, .sum = shape, .work = shape, .met_for = NAN);
+    const p2p_local_vt *local = p2p_local_table(problem);
     size_t bytes;
 
     if (self == NULL)
+        return NULL;
+    self->local.x = (p2p_vec){ NULL, local != NULL ? local->dim : 0, P2P_F64 };
+    self->local.residual = INFINITY;
+    if (local != NULL &&
+        (self->local.work = p2pi_arena_array(node->arena, P2PI_LOCAL_WORK * local->dim, sizeof(double))) == NULL)
         return NULL;
     p2pi_optimality_memory(self, &bytes);
     if ((self->s = p2pi_arena_take(node->arena, bytes)) == NULL ||
@@ -89,7 +102,8 @@ p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_proble
         return NULL;
     self->point.data = self->s + 1;
     self->sum.data = (uint8_t *)self->point.data + vector_bytes(self);
-    self->role = (uint8_t *)self->sum.data + vector_bytes(self);
+    self->local.x.data = (uint8_t *)self->sum.data + vector_bytes(self);
+    self->role = (uint8_t *)self->local.x.data + self->local.x.dim * sizeof(double);
     self->s->bound = NAN;
     return self;
 }
@@ -309,13 +323,35 @@ includes_enough(const p2pi_node_state *node, size_t nodes)
            (nodes == node->graph.reached && node->now - node->graph.changed_at >= node->values->return_timeout);
 }
 
+/* Nodes that are absent may return with their shares, so only all nodes together can fail. */
+static p2p_status
+check_budgets(p2pi_optimality *self)
+{
+    const p2p_status st = p2pi_local_feasibility(self->problem, self->point.data, &self->s->evidence, self->sum.data);
+
+    if (st == P2P_OK || self->s->terms == p2p_swarm_size(self->node->swarm))
+        return st;
+    if (!self->local.has_warned)
+        p2pi_node_log(self->node, 1, "with only %zu nodes in reach, %s", (size_t)self->s->terms, p2p_last_error());
+    self->local.has_warned = 1;
+    return P2P_OK;
+}
+
+static p2p_status
+find_bound(p2pi_optimality *self, p2pi_bound *out)
+{
+    if (self->local.x.dim == 0)
+        return p2pi_bound_at(self->problem, p2p_view_of(self->point), &self->s->evidence, self->sum, self->work, out);
+    *out = p2pi_local_bound(&self->s->evidence);
+    return check_budgets(self);
+}
+
 static p2p_status
 conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
 {
     state *s = self->s;
     p2pi_bound b;
-    const p2p_status st =
-        p2pi_bound_at(self->problem, p2p_view_of(self->point), &s->evidence, self->sum, self->work, &b);
+    const p2p_status st = find_bound(self, &b);
     const int holds = b.error <= b.limit && includes_enough(self->node, (size_t)s->terms);
     const int automatic = isnan(self->node->values->tolerance);
     const double goal = fmin(b.limit, automatic ? b.goal : self->node->values->tolerance);
@@ -348,7 +384,11 @@ evaluate(p2pi_optimality *self, p2p_view point, p2p_view x)
     self->loaded = 0;
     begin_sum(self, GRADIENTS);
     self->s->unsent = POINT;
-    return p2pi_evidence_of(self->problem, p2p_view_of(self->point), x, self->sum, &self->s->evidence);
+    if (self->local.x.dim == 0)
+        return p2pi_evidence_of(self->problem, p2p_view_of(self->point), x, self->sum, &self->s->evidence);
+    self->s->evidence = p2pi_local_evidence(self->problem, self->point.data, self->local.x.data, self->local.residual,
+                                            self->local.work, self->sum);
+    return P2P_OK;
 }
 
 /* Send a complete sum to the parent. Returns 1 instead if this node is the leader. */
@@ -442,13 +482,18 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     return st;
 }
 
+/* An edge that returns during a check could join two components with different prices. Its residual shows this. */
 void
-p2pi_optimality_round(p2pi_optimality *self, p2p_view x)
+p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual)
 {
     state *s = self->s;
 
+    self->local.residual = fmax(self->local.residual, residual);
     if (s->wave != SCHEDULE || hops_left(&s->schedule) > 0 || is_ending(self))
         return;
+    if (self->local.x.dim > 0)
+        p2p_vec_copy(self->local.x, own);
+    self->local.residual = residual;
     s->copied = s->hops;
     s->evidence = (p2pi_evidence){ 0 };
     p2p_vec_copy(self->sum, x);
@@ -480,5 +525,6 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
     if (is_ending(self) && hops_left(&self->s->schedule) == 0)
         end = self->s->has_point ? P2P_END_TOLERANCE : P2P_END_STOPPED;
     return (p2pi_verdict){ self->s->bound, (size_t)self->s->nodes, end,
-                           end == P2P_END_TOLERANCE ? self->s->schedule.value : NAN, p2p_view_of(self->point) };
+                           end == P2P_END_TOLERANCE ? self->s->schedule.value : NAN,
+                           p2p_view_of(self->local.x.dim > 0 ? self->local.x : self->point) };
 }

@@ -15,6 +15,9 @@
  * A node without a schedule makes one. So does a node whose check takes too long, because an edge has failed. The
  * newest schedule wins, and in a tie the lowest rank. Any node can falsify a sum, so a swarm with a robust aggregator
  * has no checks.
+ *
+ * With local variables, the last wave adds residuals instead (problem/local_evidence.h). The solution of a node is then
+ * its own x from the round in which the iterates were copied.
  */
 #ifndef P2PI_OPTIMALITY_H
 #define P2PI_OPTIMALITY_H
@@ -44,8 +47,8 @@ void p2pi_optimality_send(p2pi_optimality *self, size_t hop);
 p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message);
 /** A hop was closed. x: the iterate. bits: sent by the method so far. Errors of the problem. */
 p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
-/** A round is complete. */
-void p2pi_optimality_round(p2pi_optimality *self, p2p_view x);
+/** A round is complete. own, residual: of a problem with local variables. */
+void p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual);
 /** Returns 1 if the iterates are added up. The check then has its nodes, and no result yet. */
 int p2pi_optimality_awaits_point(const p2pi_optimality *self);
 /** Returns 1 at the leader if only return-timeout keeps the run from ending. self may be NULL. */

@@ -14,6 +14,7 @@
 #include "swarm/thread_count.h"
 
 #include <math.h>
+#include <p2popt/local.h>
 #include <p2popt/masks.h>
 #include <stdlib.h>
 
@@ -95,6 +96,23 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     return p2pi_signed_digests_open(&self->signed_digests, node, outbox, config->identity, byzantine);
 }
 
+/* Other nodes may use the description at the same time, so this node changes a copy. */
+static p2p_status
+take_local_defaults(p2pi_node_state *node)
+{
+    p2pi_description *values = p2pi_arena_take(node->arena, sizeof *values);
+
+    if (values == NULL)
+        return P2P_ENOMEM;
+    *values = *node->values;
+    if (!p2pi_swarm_is_given(node->swarm, "method"))
+        values->method = (p2p_text){ "admm" };
+    if (!p2pi_swarm_is_given(node->swarm, "tolerance"))
+        values->tolerance = 1e-6;
+    node->values = values;
+    return P2P_OK;
+}
+
 static p2p_status
 assemble(p2pi_machine *self, const p2p_node_config *config)
 {
@@ -119,6 +137,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
     self->join_from = P2PI_NOBODY;
     self->run.began = self->end.requested_at = NAN;
     if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK ||
+        (p2p_local_table(config->problem) != NULL && (st = take_local_defaults(&self->node)) != P2P_OK) ||
         (st = p2pi_swarm_tolerance(config->swarm, &self->node.tolerated)) != P2P_OK ||
         (st = p2pi_shortage_init(&self->shortage, &self->node)) != P2P_OK ||
         (st = take_filter(self, config)) != P2P_OK || (st = p2pi_loading_begin(self, config)) != P2P_OK ||
@@ -250,7 +269,8 @@ p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm)
 p2p_view
 p2pi_machine_solution(const p2pi_machine *self)
 {
-    const p2p_view none = { NULL, self->node.dim, self->node.type };
+    const p2p_local_vt *local = p2p_local_table(self->given.problem);
+    const p2p_view none = { NULL, local != NULL ? local->dim : self->node.dim, self->node.type };
 
     return isnan(self->run.began) ? none : p2pi_recording_point(self);
 }

@@ -6,6 +6,7 @@
 #include "problem/problems.h"
 
 #include <math.h>
+#include <p2popt/local.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -22,7 +23,9 @@ traffic_of(const p2pi_machine *self)
 p2p_view
 p2pi_recording_point(const p2pi_machine *self)
 {
-    return self->end.reason == P2P_END_TOLERANCE ? p2pi_verdict_of(self).point : p2pi_engine_iterate(self->engine);
+    if (self->end.reason == P2P_END_TOLERANCE)
+        return p2pi_verdict_of(self).point;
+    return (p2p_local_table(self->given.problem) != NULL ? p2pi_engine_personal : p2pi_engine_iterate)(self->engine);
 }
 
 /*

@@ -340,7 +340,8 @@ close_round(p2pi_machine *self)
     if (!p2pi_ending_ok(self, p2pi_shortage_round(&self->shortage, &self->node, p2pi_has_own_loop(self))))
         return;
     if (self->optimality != NULL)
-        p2pi_optimality_round(self->optimality, p2pi_engine_iterate(self->engine));
+        p2pi_optimality_round(self->optimality, p2pi_engine_iterate(self->engine), p2pi_engine_personal(self->engine),
+                              p2pi_engine_conclusion(self->engine).bound);
     if (self->option_changes != NULL && self->run.hops > 0)
         p2pi_option_changes_count(self->option_changes);
     log_warning(self, 1);

@@ -2,6 +2,7 @@
 
 Suite *choice_suite(void);
 Suite *host_suite(void);
+Suite *local_suite(void);
 Suite *misuse_suite(void);
 Suite *own_loop_suite(void);
 Suite *preconditions_suite(void);
@@ -14,8 +15,9 @@ Suite *updates_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { choice_suite(), host_suite(),       misuse_suite(), own_loop_suite(),  preconditions_suite(),
-                        saving_suite(), second_run_suite(), sets_suite(),   simulator_suite(), updates_suite() };
+    Suite *suites[] = { choice_suite(),   host_suite(),          local_suite(),  misuse_suite(),
+                        own_loop_suite(), preconditions_suite(), saving_suite(), second_run_suite(),
+                        sets_suite(),     simulator_suite(),     updates_suite() };
 
     return run_suites(sizeof suites / sizeof *suites, suites);
 }

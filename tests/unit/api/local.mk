@@ -4,6 +4,7 @@ check_api_SOURCES = \
 	%D%/check_api.c \
 	%D%/check_choice.c \
 	%D%/check_host.c \
+	%D%/check_local_variables.c \
 	%D%/check_misuse.c \
 	%D%/check_own_loop.c \
 	%D%/check_preconditions.c \

@@ -10,6 +10,7 @@
 #include "method/method_family.h"
 
 #include <math.h>
+#include <p2popt/local.h>
 #include <p2popt/node.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -231,6 +232,8 @@ START_TEST(automatic_parameters_are_safe)
     static matrix_row row;
 
     row = (matrix_row){ .method = p2pi_method_table((size_t)_i), .compressors = compressors };
+    if (row.method->traits & P2P_METHOD_LOCAL) /* python/tests/test_local_swarms.py has its problems */
+        return;
     if (row.method->traits & P2P_METHOD_CONSENSUS)
         run_problem(&row, "consensus", NULL, 1e-6);
     else

@@ -8,6 +8,7 @@
 #include "runner.h"
 #include "swarm/catalogue.h"
 
+#include <p2popt/local.h>
 #include <p2popt/random.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,13 +21,40 @@ static const char *const compressors[] = { "auto",   "identity", "topk:k=4", "qi
 static const struct {
     const char *spec;
     int classes;
-} kinds[] = { { "mlp:hidden=4,classes=3", 3 }, { "logistic:lambda=0.1", 2 }, { "quadratic-game:dim=6", 0 } };
+} kinds[] = {
+    { "mlp:hidden=4,classes=3", 3 }, { "logistic:lambda=0.1", 2 }, { "quadratic-game:dim=6", 0 }, { "local", 0 }
+};
 enum { KINDS = sizeof kinds / sizeof *kinds };
 
 static p2p_data *data[NODES];
 static p2p_problem *problems[NODES];
 static p2p_topology *topology;
 static lockstep swarm;
+
+static p2p_status
+local_gradient(void *rank, const double *x, double *g)
+{
+    for (size_t k = 0; k < 3; k++)
+        g[k] = x[k] - (double)(size_t)rank;
+    return P2P_OK;
+}
+
+/* A budget, a copy of node 0, and a private entry. */
+static p2p_status
+open_local(size_t rank)
+{
+    const p2p_copy copy = { .entry = 1, .node = 0, .source = 1 };
+    const p2p_local_vt f = { .size = sizeof f,
+                             .dim = 3,
+                             .budgets = 1,
+                             .shared = 1,
+                             .copies = &copy,
+                             .copy_count = rank > 0,
+                             .grad = local_gradient,
+                             .smoothness = 2 };
+
+    return p2p_problem_local(&problems[rank], &f, (void *)rank);
+}
 
 static void
 open_problems(size_t kind)
@@ -40,7 +68,9 @@ open_problems(size_t kind)
             labels[j] = kinds[kind].classes == 2 ? (j % 2 ? 1 : -1) : (double)(j % 3);
         if (kinds[kind].classes > 0)
             ck_ok(p2p_data_from_dense(&data[i], ROWS, FEATURES, a, labels));
-        ck_ok(p2p_problem_new(&problems[i], kinds[kind].spec, data[i], P2P_F64, i, NODES, 1));
+        ck_ok(strcmp(kinds[kind].spec, "local") == 0
+                  ? open_local(i)
+                  : p2p_problem_new(&problems[i], kinds[kind].spec, data[i], P2P_F64, i, NODES, 1));
         /* A problem keeps memory for Hessians from the first on. */
         if (kinds[kind].classes == 2)
             ck_ok(p2p_problem_hessian(problems[i], (p2p_view){ zero, FEATURES, P2P_F64 }, hessian));

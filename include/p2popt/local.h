@@ -1,0 +1,99 @@
+/*
+ * Problems with local variables. Each node i has its own vector x_i, its own cost f_i and its own set X_i:
+ *
+ *     minimise    sum_i f_i(x_i) with x_i in X_i
+ *     subject to  x_i[entry] = x_j[source]                  for each copy that node i holds of its neighbour j
+ *                 sum_i x_i[k] <= sum_i share_i[k]          for each budget k, or with =
+ *
+ * The costs and the sets must be convex. The method admm solves these problems. p2popt-local(7) has a whole program.
+ */
+#ifndef P2POPT_LOCAL_H
+#define P2POPT_LOCAL_H
+
+#include <p2popt/method.h>
+#include <p2popt/problem.h>
+#include <p2popt/topology.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* ---- for programs */
+
+/** x[entry] of this node must equal x[source] of a neighbour. Both are shared entries. Only the holder declares it. */
+typedef struct {
+    size_t entry, node, source;
+} p2p_copy;
+
+/**
+ * The part of one node. Set all bytes to 0, then fill the members that you need.
+ *
+ * x begins with `budgets` entries, the use of each budget. Then follow `shared` entries, which all neighbours see. The
+ * other entries are private. `budgets`, `equalities` and `width` must be equal at all nodes.
+ */
+typedef struct {
+    size_t size;            /* sizeof(p2p_local_vt) */
+    size_t dim;             /* entries of x */
+    size_t budgets;         /* number of budgets */
+    size_t equalities;      /* the first budgets of this number hold with = */
+    const double *share;    /* `budgets` numbers: the contribution of this node to each budget. NULL: zeros */
+    size_t shared;          /* number of shared entries, including the copies */
+    size_t width;           /* the largest `shared` of all nodes, or more. 0: `shared` */
+    const p2p_copy *copies; /* at most one for each pair of entry and node */
+    size_t copy_count;
+    /**
+     * x = argmin of f_i(x) + sum_k w[k] (x[k] - t[k])^2 / 2 on X_i. The arrays have dim entries. x has the last result,
+     * at first zeros. w[k] >= 0, and it is 0 for private entries. An error ends this node.
+     *
+     * With budgets, a check also calls it with very large w and t. That result is no iterate, and an error is ignored.
+     */
+    p2p_status (*solve)(void *user, const double *w, const double *t, double *x);
+    /** Instead of `solve`: g = gradient of f_i at x. The library does 30 projected gradient steps in each round. */
+    p2p_status (*grad)(void *user, const double *x, double *g);
+    double smoothness;     /* with grad: Lipschitz constant of the gradient, above 0 */
+    const double *lo, *hi; /* with grad: dim bounds of X_i, which may be infinite. NULL: none */
+} p2p_local_vt;
+
+/**
+ * Make the problem of one node, for p2p_node_config or p2p_swarm_run. The table and its arrays are copied.
+ *
+ * Unless the swarm has other values, the node uses the method admm and the tolerance 1e-6. The tolerance applies to the
+ * residuals, which bound no error. Events, reports, p2p_node_read and p2p_node_solution give the own x: dim doubles.
+ * A budget that cannot be met ends all nodes with P2P_EDIVERGED.
+ *
+ * The problem has no oracles. Its p2p_problem_dim is the length of the messages, budgets + width.
+ *
+ * @param out  set to the new problem, owned by the caller; NULL on error.
+ * @param user passed to the functions of the table.
+ * @return P2P_OK; P2P_EINVAL: the message names the member; P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_problem_local(p2p_problem **out, const p2p_local_vt *table, void *user);
+
+/* ---- for methods */
+
+/**
+ * Trait of a method that solves only problems with local variables. Its iterate has the prices of the budgets, then the
+ * shared entries. `personal` is the own x. `conclude` gives the residual of this node as its bound, and the optimality
+ * checks combine these.
+ */
+enum { P2P_METHOD_LOCAL = 4096 };
+
+/** Returns the table of a problem with local variables, else NULL. Its `width` and `share` are filled in. */
+P2P_API const p2p_local_vt *p2p_local_table(const p2p_problem *problem);
+
+/**
+ * Call `solve` of the table, or do the gradient steps.
+ *
+ * @param residual set to the relative residual of the last gradient step; 0 with `solve`.
+ * @return P2P_OK; P2P_EINVAL: the problem has no local variables; P2P_EUSER: a result is not finite; a callback's status.
+ */
+P2P_API p2p_status p2p_local_solve(p2p_problem *problem, const double *w, const double *t, double *x,
+                                   double *residual);
+
+/** Returns the communication graph. It is valid as long as the node exists. */
+P2P_API const p2p_topology *p2p_graph(const p2p_context *m);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

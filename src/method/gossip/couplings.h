@@ -1,0 +1,43 @@
+/*
+ * Constraints a = b between the entries of two ends, for ADMM. Each end stores the common value z and the multiplier u
+ * of each constraint, with opposite signs of u. Both ends do the same arithmetic, so they need no message for the state.
+ *
+ * The structs have only doubles, because they lie in a vector that checkpoints save.
+ */
+#ifndef P2PI_COUPLINGS_H
+#define P2PI_COUPLINGS_H
+
+#include <stddef.h>
+
+typedef struct {
+    double used;       /* 0: the place is empty */
+    double own, other; /* indices of the entries at the two ends */
+    double z, u;
+    double z_before, u_before; /* at the last change of rho */
+} p2pi_coupling;
+
+/** The couplings of two ends, in the same order at both. They share a penalty. */
+typedef struct {
+    double count; /* of places */
+    double rho;
+    double age; /* updates since p2pi_couplings_restart */
+    p2pi_coupling at[];
+} p2pi_couplings;
+
+/** Number of doubles for `count` places. */
+size_t p2pi_couplings_size(size_t count);
+/** Make empty places with rho = 1 in the zeroed memory at *next, and advance *next. */
+p2pi_couplings *p2pi_couplings_take(double **next, size_t count);
+void p2pi_couplings_connect(p2pi_couplings *self, size_t place, size_t own, size_t other);
+int p2pi_couplings_are_empty(const p2pi_couplings *self);
+
+/** Add the terms of the augmented Lagrangian: weights[own] += rho, and sums[own] += rho z - u. */
+void p2pi_couplings_add(const p2pi_couplings *self, double *weights, double *sums);
+/** Returns the largest relative primal or dual residual of the entries of this end. */
+double p2pi_couplings_residual(const p2pi_couplings *self, const double *own);
+/** Update z and u from the entries of both ends, and rho if that is due. damping: 1 for the full step. */
+void p2pi_couplings_update(p2pi_couplings *self, const double *own, const double *other, double damping);
+/** Begin the changes of rho again. */
+void p2pi_couplings_restart(p2pi_couplings *self);
+
+#endif

@@ -1,0 +1,74 @@
+/* The interface of a node with local variables. python/tests/test_local_swarms.py tests the solutions. */
+#include "runner.h"
+
+#include <p2popt.h>
+
+enum { DIM = 3 };
+static const double share[] = { 1 };
+
+/* f(x) = |x - (3, 4, 5)|^2 / 2 */
+static p2p_status
+solve(void *user, const double *w, const double *t, double *x)
+{
+    (void)user;
+    for (size_t k = 0; k < DIM; k++)
+        x[k] = (3 + (double)k + w[k] * t[k]) / (1 + w[k]);
+    return P2P_OK;
+}
+
+static const p2p_local_vt table = { .size = sizeof table, .dim = DIM, .budgets = 1, .share = share, .solve = solve };
+
+START_TEST(a_node_gives_its_own_variables)
+{
+    p2p_node_config config = { .size = sizeof config };
+    p2p_event event = { .size = sizeof event };
+    double x[DIM];
+    p2p_node *node;
+
+    ck_ok(p2p_swarm_new(&config.swarm));
+    ck_ok(p2p_swarm_set(config.swarm, "security", "none"));
+    ck_ok(p2p_swarm_add(config.swarm, "ipc://local-variables.socket", NULL));
+    ck_ok(p2p_problem_local(&config.problem, &table, NULL));
+    ck_ok(p2p_node_new(&node, &config));
+    ck_assert_int_eq(p2p_node_read(node, (p2p_vec){ x, DIM, P2P_F64 }, NULL), P2P_ETIMEDOUT);
+    while (event.kind != P2P_EVENT_END) {
+        ck_ok(p2p_node_step(node, &event));
+        ck_assert_uint_eq(event.x.dim, DIM);
+    }
+    ck_assert_int_eq(event.end, P2P_END_TOLERANCE);
+    ck_ok(p2p_node_read(node, (p2p_vec){ x, DIM, P2P_F64 }, NULL));
+    ck_assert_mem_eq(x, p2p_node_solution(node).data, sizeof x);
+    ck_assert_double_eq_tol(x[0], 1, 1e-5);
+    ck_assert_double_eq(x[2], 5);
+    p2p_node_destroy(&node);
+    p2p_problem_destroy(&config.problem);
+    p2p_swarm_destroy(&config.swarm);
+}
+END_TEST
+
+START_TEST(the_automatic_choice_is_admm_on_the_same_graph)
+{
+    p2p_choice choice = { .size = sizeof choice, .nodes = 8 };
+    p2p_swarm *swarm;
+
+    ck_ok(p2p_swarm_new(&swarm));
+    ck_ok(p2p_problem_local(&choice.problem, &table, NULL));
+    ck_ok(p2p_swarm_choose(swarm, &choice));
+    ck_assert_str_eq(p2p_swarm_get(swarm, "method"), "admm");
+    ck_assert_str_eq(p2p_swarm_get(swarm, "topology"), "ring");
+    p2p_problem_destroy(&choice.problem);
+    p2p_swarm_destroy(&swarm);
+}
+END_TEST
+
+Suite *
+local_suite(void)
+{
+    Suite *suite = suite_create("local");
+    TCase *tc = tcase_create("local");
+
+    tcase_add_test(tc, a_node_gives_its_own_variables);
+    tcase_add_test(tc, the_automatic_choice_is_admm_on_the_same_graph);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
