@@ -11,6 +11,7 @@ from .coefficients import Statistics, Term
 from .command import init, keygen
 from .compressor import Compressor, compress
 from .errors import Diverged, Error, InvalidArgument, NotSupported, ProtocolError, Refused, RunEnded, Timeout
+from .local import LocalProblem, LocalResult, solve_local
 from .model import Model, load_model
 from .node import Node, Report
 from .results import plot, read_run
@@ -25,6 +26,8 @@ __all__ = [
     "Diverged",
     "Error",
     "InvalidArgument",
+    "LocalProblem",
+    "LocalResult",
     "Model",
     "Node",
     "NotSupported",
@@ -51,4 +54,5 @@ __all__ = [
     "read_run",
     "simulate",
     "solve",
+    "solve_local",
 ]

@@ -43,6 +43,16 @@ def end_name(end: int) -> str:
     return ffi.string(ffi.cast("p2p_end", end)).removeprefix("P2P_END_").lower()
 
 
+def open_node(swarm: Swarm, owner: Any, handle: Any, **members: Any) -> None:
+    """Make the p2p_node of this process. A simulation calls owner.close() at its end."""
+    listen = ffi.new("char[]", swarm.listen.encode()) if swarm.listen else ffi.NULL
+    config = sized("p2p_node_config", swarm=swarm.handle, rank=swarm.rank, listen=listen, **members)
+    config.on_log = log_callback
+    with swarm.identity() as identity, swarm.listener() as listener:
+        config.identity, config.listen_fd = identity, listener
+        swarm.host.open(owner, handle, config)
+
+
 def _linger() -> float:
     """Return the seconds for the last messages. After Ctrl-C, a slow link must not delay the exit."""
     error = sys.exception() or getattr(sys, "last_value", None)
@@ -174,7 +184,9 @@ class Node:
         self._handle = ffi.new("p2p_node **")
         self._cleanup = contextlib.ExitStack()
         self._close = weakref.finalize(self, _destroy, self._handle, os.getpid(), self._cleanup, self.swarm, x, g)
-        self._open(own=own, **(self._resume_from(state) if state else {}))
+        open_node(
+            self.swarm, self, self._handle, own=own, background=1, **(self._resume_from(state) if state else {})
+        )
         self.kept = kept
 
     def _resume_from(self, state: bytes) -> dict[str, Any]:
@@ -182,15 +194,6 @@ class Node:
         self._cleanup.callback(shutil.rmtree, folder, ignore_errors=True)
         Path(folder, f"node-{self.swarm.rank}.checkpoint").write_bytes(state)
         return {"checkpoint": ffi.new("char[]", os.fsencode(folder)), "resume": lib.P2P_RESUME}
-
-    def _open(self, **members: Any) -> None:
-        swarm = self.swarm
-        listen = ffi.new("char[]", swarm.listen.encode()) if swarm.listen else ffi.NULL
-        config = sized("p2p_node_config", swarm=swarm.handle, rank=swarm.rank, listen=listen, **members)
-        config.on_log, config.background = log_callback, 1
-        with swarm.identity() as identity, swarm.listener() as listener:
-            config.identity, config.listen_fd = identity, listener
-            swarm.host.open(self, self._handle, config)
 
     @property
     def _node(self) -> Any:

@@ -1,0 +1,210 @@
+"""Problems in which each node has its own variables; see p2popt-local(7)."""
+
+import concurrent.futures
+import contextlib
+import dataclasses
+import math
+import operator
+import select
+import warnings
+from typing import Any, Callable, Iterable, Sequence
+
+import numpy as np
+from numpy.typing import ArrayLike
+
+from ._library import array_of, ffi, lib, pointer, reals, sized
+from .errors import InvalidArgument, RunEnded, check, new
+from .node import end_name, log_callback, open_node
+from .solving import ToleranceWarning
+from .swarm import Setting, Swarm
+
+
+@dataclasses.dataclass(frozen=True)
+class LocalResult:
+    """The result of one node."""
+
+    x: np.ndarray  #: its own variables
+    end: str  #: "tolerance", "rounds" or "stopped"
+    rounds: int  #: complete rounds
+    residual: float  #: of the last check. NaN: there is none
+    nodes: int  #: nodes that this check includes
+    bits: int  #: payload bits, counted once for all receivers
+
+
+def _count(name: str, value: int) -> int:
+    if operator.index(value) < 0:
+        raise InvalidArgument(f"{name} is {value}: expected an integer from 0")
+    return operator.index(value)
+
+
+class LocalProblem:
+    """The part of one node. x has the use of each budget, then the shared entries, then the private ones.
+
+    Args:
+        dim: entries of x.
+        solve: solve(w, t) returns the minimiser of f(x) + sum(w * (x - t)**2) / 2 on the set of this node.
+        grad: instead of solve: grad(x) returns the gradient of f.
+        smoothness: with grad, its Lipschitz constant.
+        lo, hi: with grad, the bounds of x: numbers, or arrays of dim entries.
+        share: the contribution to each budget. The sum of x[k] over the nodes is at most that of share[k].
+        equalities: the first budgets of this number hold with =.
+        shared: number of shared entries, including the copies. All neighbours see them.
+        copies: triples (entry, node, source): x[entry] must equal x[source] of this neighbour.
+        width: for `run`, the largest `shared` of all nodes. Default: `shared`.
+
+    Raises:
+        InvalidArgument: a count is negative, or a bound has another shape. A run checks the other values.
+    """
+
+    def __init__(
+        self,
+        dim: int,
+        solve: Callable[[np.ndarray, np.ndarray], ArrayLike] | None = None,
+        *,
+        grad: Callable[[np.ndarray], ArrayLike] | None = None,
+        smoothness: float = 0,
+        lo: ArrayLike | None = None,
+        hi: ArrayLike | None = None,
+        share: ArrayLike = (),
+        equalities: int = 0,
+        shared: int = 0,
+        copies: Iterable[Sequence[int]] = (),
+        width: int = 0,
+    ) -> None:
+        self._solve, self._grad = solve, grad
+        self._dim, self._width = _count("dim", dim), _count("width", width) or _count("shared", shared)
+        rows = [[_count("an index of a copy", index) for index in (entry, node, at)] for entry, node, at in copies]
+        self._members = {"dim": dim, "smoothness": smoothness, "shared": _count("shared", shared)}
+        self._members.update(share=pointer("double", np.array(share, float).ravel()), budgets=np.size(share))
+        self._members.update(equalities=_count("equalities", equalities))
+        self._members.update(copies=ffi.new("p2p_copy[]", rows), copy_count=len(rows))
+        for name, bound in ("lo", lo), ("hi", hi):
+            if bound is not None:
+                full = np.full(dim, bound) if np.ndim(bound) == 0 else self._checked(name, bound).copy()
+                self._members[name] = pointer("double", full)
+
+    def _checked(self, name: str, values: ArrayLike) -> np.ndarray:
+        array = np.atleast_1d(reals(values, np.float64))
+        if array.shape != (self._dim,):
+            raise InvalidArgument(f"{name} has the shape {array.shape}: expected ({self._dim},)")
+        return array
+
+    def _table(self, run: "_Run", width: int) -> Any:
+        def array(entries: Any) -> np.ndarray:
+            return np.frombuffer(ffi.buffer(entries, 8 * self._dim))
+
+        def solve(_user: Any, w: Any, t: Any, x: Any) -> int:
+            array(x)[:] = self._checked("the result of solve", self._solve(array(w).copy(), array(t).copy()))
+            return lib.P2P_OK
+
+        def grad(_user: Any, x: Any, g: Any) -> int:
+            array(g)[:] = self._checked("the result of grad", self._grad(array(x).copy()))
+            return lib.P2P_OK
+
+        table = sized("p2p_local_vt", width=width, **self._members)
+        if self._solve is not None:
+            table.solve = run.callback("p2p_status(void *, double *, double *, double *)", solve, lib.P2P_EUSER)
+        if self._grad is not None:
+            table.grad = run.callback("p2p_status(void *, double *, double *)", grad, lib.P2P_EUSER)
+        return table
+
+    def run(self, swarm: Swarm) -> LocalResult:
+        """Run the node of this process to its end. Warnings and errors are those of `solve_local` and of `Node`."""
+        run, node, event = _Run(), ffi.new("p2p_node **"), sized("p2p_event")
+        problem = new("p2p_problem", lib.p2p_problem_local, self._table(run, self._width), ffi.NULL)
+        with contextlib.ExitStack() as cleanup:
+            cleanup.callback(lib.p2p_node_destroy, node)
+            open_node(swarm, cleanup, node, problem=problem, on_report=run.on_report)
+            while event.kind != lib.P2P_EVENT_END and not run.stop[0]:
+                check(lib.p2p_node_step(node[0], event))
+                if event.kind == lib.P2P_EVENT_WAIT:
+                    _wait(swarm, lib.p2p_node_fd(node[0]), event.wait)
+            if event.error.status:
+                lib.p2p_fail(event.error.status, b"%s", event.error.text)
+            run.check(event.error.status)
+        return run.results(swarm, [swarm.rank])[0]
+
+
+def _wait(swarm: Swarm, descriptor: int, milliseconds: int) -> None:
+    """A simulated node has no descriptor."""
+    if descriptor < 0:
+        return swarm.host.wait()
+    network = select.poll()
+    network.register(descriptor, select.POLLIN)
+    network.poll(milliseconds)
+
+
+class _Run:
+    """Owns the callbacks of a run, and collects their exceptions and the last reports."""
+
+    def __init__(self) -> None:
+        self.stop = ffi.new("int *")
+        self._callbacks: list[Any] = []
+        self._error: BaseException | None = None
+        self._results: dict[int, LocalResult] = {}
+        self.on_report = self.callback("void(void *, p2p_report *)", self._report)
+
+    def callback(self, signature: str, function: Callable[..., Any], error: int | None = None) -> Any:
+        self._callbacks.append(ffi.callback(signature, function, error, self._fail))
+        return self._callbacks[-1]
+
+    def _fail(self, _class: type, error: BaseException, _traceback: Any) -> None:
+        """The library ignores an error in the check of the budgets. Ctrl-C must end the run even then."""
+        if not self.stop[0]:
+            self._error, self.stop[0] = error, not isinstance(error, Exception)
+
+    def _report(self, _user: Any, r: Any) -> None:
+        if r.end:
+            figures = end_name(r.end), r.round, r.residual, r.checked, r.bits_sent
+            self._results[r.rank] = LocalResult(array_of(r.x).copy(), *figures)
+
+    def check(self, status: int) -> None:
+        if self._error is not None and (self.stop[0] or status == lib.P2P_EUSER):
+            raise self._error
+        check(status)
+
+    def results(self, swarm: Swarm, ranks: Iterable[int]) -> list[LocalResult]:
+        if missing := [rank for rank in ranks if rank not in self._results]:
+            raise RunEnded(f"the run of node {missing[0]} has ended before its first round")
+        results = [self._results[rank] for rank in ranks]
+        if missed := [r for r in results if r.end == "rounds" and swarm._arguments.get("tolerance") != 0]:
+            residual = "unknown" if math.isnan(missed[0].residual) else f"{missed[0].residual:.3g}"
+            warnings.warn(
+                f"the residual is {residual} after {missed[0].rounds} rounds", ToleranceWarning, stacklevel=3
+            )
+        return results
+
+
+def solve_local(
+    problems: Sequence[LocalProblem], *, transport: str = "sim", **settings: Setting
+) -> list[LocalResult]:
+    """Run one node for each problem in this process, and return their results in the order of rank.
+
+    Args:
+        transport: as in `solve`.
+        settings: keys of p2popt-swarm(5), with "_" for "-". The defaults are the method admm and the tolerance 1e-6.
+            A ToleranceWarning reports a miss.
+
+    Raises:
+        InvalidArgument: a size, a copy or a setting is invalid.
+        NotSupported: the method, the aggregator or the topology does not fit.
+        Diverged: a budget cannot be met. An exception of `solve` or `grad` is raised unchanged.
+    """
+    swarm, run = Swarm(len(problems), **settings), _Run()
+    width = max((problem._width for problem in problems), default=0)
+    tables = [problem._table(run, width) for problem in problems]
+
+    def problem_of(_user: Any, rank: int, out: Any) -> int:
+        return lib.p2p_problem_local(out, tables[rank], ffi.NULL)
+
+    def work() -> None:
+        config = sized("p2p_node_config", swarm=swarm.handle, on_report=run.on_report, on_log=log_callback)
+        make = run.callback("p2p_status(void *, size_t, p2p_problem **)", problem_of, lib.P2P_EUSER)
+        run.check(lib.p2p_swarm_run(config, transport.encode(), ffi.NULL, make, run.stop))
+
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:  # only a waiting main thread can handle Ctrl-C
+        try:
+            thread.submit(work).result()
+        finally:
+            run.stop[0] = 1
+    return run.results(swarm, range(len(problems)))
