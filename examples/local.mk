@@ -1,16 +1,21 @@
 # Scripts use the tool, the programs the library alone; tests run all of them.
 # The files of the two lists nobase_dist_example_* are installed in $(docdir)/examples.
 exampledir = $(docdir)
-nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/compare-compressors.sh %D%/fashion.sh %D%/own-method.sh
+nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/compare-compressors.sh %D%/fashion.sh %D%/own-method.sh %D%/platoon.py
 nobase_dist_example_DATA = %D%/CMakeLists.txt %D%/train.py %D%/classify.c %D%/embed.c %D%/factorise.c \
-	%D%/factorise-alone.c %D%/federated.c %D%/game.c %D%/network.c %D%/rule.c %D%/sensors.c %D%/thermometer.c
-example_programs = classify embed factorise factorise-alone federated game network rule sensors thermometer
+	%D%/factorise-alone.c %D%/federated.c %D%/game.c %D%/network.c %D%/rule.c %D%/sensors.c %D%/thermometer.c \
+	%D%/charge.c %D%/localise.c
+example_programs = charge classify embed factorise factorise-alone federated game localise network rule sensors thermometer
 check_PROGRAMS += $(example_programs)
 tests/examples.log: $(example_programs) $(check_SCRIPTS)
 embed_SOURCES = %D%/embed.c
 embed_CPPFLAGS = -I$(top_srcdir)/include
 embed_CFLAGS = $(P2P_CFLAGS)
 embed_LDADD = libp2popt.la
+charge_SOURCES = %D%/charge.c
+charge_CPPFLAGS = $(embed_CPPFLAGS)
+charge_CFLAGS = $(P2P_CFLAGS)
+charge_LDADD = libp2popt.la -lm
 classify_SOURCES = %D%/classify.c
 classify_CPPFLAGS = $(embed_CPPFLAGS)
 classify_CFLAGS = $(P2P_CFLAGS)
@@ -31,6 +36,10 @@ game_SOURCES = %D%/game.c
 game_CPPFLAGS = $(embed_CPPFLAGS)
 game_CFLAGS = $(P2P_CFLAGS)
 game_LDADD = libp2popt.la
+localise_SOURCES = %D%/localise.c
+localise_CPPFLAGS = $(embed_CPPFLAGS)
+localise_CFLAGS = $(P2P_CFLAGS)
+localise_LDADD = libp2popt.la -lm
 network_SOURCES = %D%/network.c
 network_CPPFLAGS = $(embed_CPPFLAGS)
 network_CFLAGS = $(P2P_CFLAGS)

@@ -22,6 +22,7 @@ dist_man_MANS += \
 	%D%/p2popt-lab.1 \
 	%D%/p2popt-launch.7 \
 	%D%/p2popt-list.1 \
+	%D%/p2popt-local.7 \
 	%D%/p2popt-methods.7 \
 	%D%/p2popt-migration.7 \
 	%D%/p2popt-model.5 \

@@ -130,4 +130,10 @@ message_digests_LDADD = libcore.la
 message_digests_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_engine_hear
 EXTRA_DIST += %D%/messages.txt
 
+# Problems with local variables over failing links. python.sh compares the results with scipy.
+check_PROGRAMS += quadratic_swarm
+quadratic_swarm_SOURCES = %D%/local/quadratic_program.c %D%/local/quadratic_program.h %D%/local/quadratic_swarm.c
+quadratic_swarm_LDADD = libcore.la
+%D%/python.log: quadratic_swarm$(EXEEXT) charge$(EXEEXT) localise$(EXEEXT)
+
 EXTRA_DIST += %D%/regression %D%/swarm/models %D%/swarm/sites %D%/wheel

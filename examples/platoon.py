@@ -1,0 +1,52 @@
+#!/usr/bin/python3
+"""Distributed model predictive control of a platoon; see p2popt-local(7).
+
+Positions are deviations from the places in the formation. Each car plans its next positions with a limited acceleration,
+and has a copy of the plan of the car in front. All cars apply the first step of their plans, and then plan again.
+"""
+
+import numpy as np
+from scipy.optimize import lsq_linear
+
+import p2popt
+
+HORIZON, STEP, LIMIT, EFFORT = 8, 0.5, 1.0, 0.1  # steps, seconds, m/s^2, weight of the acceleration
+RESPONSE = STEP**2 * np.tri(HORIZON) @ np.tri(HORIZON)  # of the positions to the accelerations
+
+
+def coasting(position, speed):
+    return position + speed * STEP * np.arange(1, HORIZON + 1)
+
+
+def car(rank, position, speed):
+    """x has the own plan, then that of the car in front. The first car follows the place 0."""
+    drift, follows = coasting(position, speed), rank > 0
+
+    def solve(w, t):
+        # The best copy is a weighted mean of its target and the own plan. It passes a part of its weight on.
+        own, copy = slice(HORIZON), slice(HORIZON, None)
+        pull, ahead = (w[copy] / (1 + w[copy]), t[copy]) if follows else (1, 0)
+        weight = w[own] + pull
+        target = (w[own] * t[own] + pull * ahead) / weight
+        matrix = np.vstack([np.sqrt(weight)[:, None] * RESPONSE, np.sqrt(EFFORT) * np.eye(HORIZON)])
+        wanted = np.r_[np.sqrt(weight) * (target - drift), np.zeros(HORIZON)]
+        plan = drift + RESPONSE @ lsq_linear(matrix, wanted, (-LIMIT, LIMIT), "bvls").x
+        return np.r_[plan, (plan + w[copy] * t[copy]) / (1 + w[copy])] if follows else plan
+
+    copies = [(HORIZON + k, rank - 1, k) for k in range(HORIZON) if follows]
+    dim = HORIZON + len(copies)
+    return p2popt.LocalProblem(dim, solve, shared=dim, copies=copies)
+
+
+def accelerations(positions, speeds):
+    cars = [car(rank, *state) for rank, state in enumerate(zip(positions, speeds))]
+    results = p2popt.solve_local(cars, topology="path")
+    return np.array([result.x[0] for result in results] - positions - STEP * speeds) / STEP**2
+
+
+if __name__ == "__main__":
+    positions, speeds = np.array([1.5, -2.0, 0.5, 2.5]), np.zeros(4)
+    for step in range(1, 9):
+        speeds = speeds + STEP * accelerations(positions, speeds)
+        positions = positions + STEP * speeds
+        print(f"{step * STEP:.1f} s:", *(f"{position:9.5f}" for position in positions))
