@@ -3,12 +3,11 @@
 #include "base/fail.h"
 #include "meeting/meeting_log.h"
 #include "transport/endpoint.h"
+#include "transport/pair_secret.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <zmq.h>
 
 /* Sites on one machine take consecutive ports, so the second port is not the next one. */
 enum { PORT_DISTANCE = 100, PORT_MAX = 65535 };
@@ -37,22 +36,15 @@ p2pi_generation_link(const p2p_swarm *previous)
     return link;
 }
 
-/* The raw result of X25519 is no key, so it is hashed. The code names both public keys, and the generation. */
+/* The code names both public keys, and the generation. */
 p2p_status
 p2pi_generation_secret(const p2p_meeting *m, size_t other, uint8_t secret[P2PI_SECRET_BYTES])
 {
-    uint8_t own[crypto_scalarmult_SCALARBYTES], theirs[crypto_scalarmult_BYTES], shared[crypto_scalarmult_BYTES];
     char context[64];
     const int length = snprintf(context, sizeof context, "p2popt generation %s", p2p_swarm_code(m->previous).s);
-    const int valid = zmq_z85_decode(own, m->identity->secret_key) != NULL &&
-                      zmq_z85_decode(theirs, p2p_swarm_public_key(m->previous, other)) != NULL &&
-                      crypto_scalarmult(shared, own, theirs) == 0;
+    const int valid = p2pi_pair_secret(secret, P2PI_SECRET_BYTES, m->identity,
+                                       p2p_swarm_public_key(m->previous, other), context, (size_t)length);
 
-    if (valid)
-        crypto_generichash(secret, P2PI_SECRET_BYTES, (const uint8_t *)context, (size_t)length, shared,
-                           sizeof shared);
-    sodium_memzero(own, sizeof own);
-    sodium_memzero(shared, sizeof shared);
     return valid ? P2P_OK : p2p_fail(P2P_EINVAL, "%s: its key is invalid", p2p_swarm_label(m->previous, other).s);
 }
 

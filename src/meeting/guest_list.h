@@ -33,7 +33,7 @@ typedef struct {
 /** Set the first five members, and zero the others. */
 typedef struct {
     const p2p_meeting *meeting; /* for its log and its lifetime */
-    p2p_card *cards;            /* of all nodes. Those of free places are zeroed */
+    p2p_card *cards;            /* of all nodes. A rank without a guest has a zeroed card */
     size_t first, nodes;        /* the guests have the ranks from `first` on */
     const uint8_t *secret;      /* that all guests share, and with which they state their ranks. NULL: tickets */
 

@@ -5,6 +5,7 @@
 #include "meeting/meeting_log.h"
 #include "meeting/ticket.h"
 #include "swarm/card_text.h"
+#include "transport/dial/address.h"
 #include "transport/dial/dial.h"
 #include "transport/endpoint.h"
 #include "transport/listener.h"
@@ -82,20 +83,16 @@ listen_as(p2p_meeting *m, const char *host, char endpoint[ENDPOINT_SIZE])
 static p2p_status
 guess_host(char host[P2PI_ADDRESS_TEXT], const char *address)
 {
-    char inviter[256] = "";
+    p2pi_address inviter = { .host = "" };
     p2p_status st;
 
     if (address != NULL && p2pi_endpoint_is_local(address)) {
         strcpy(host, strchr(address, '[') != NULL ? "[::1]" : "127.0.0.1");
         return P2P_OK;
     }
-    if (address != NULL) {
-        const int brackets = address[6] == '[';
-
-        snprintf(inviter, sizeof inviter, "%.*s", (int)(strrchr(address, ':') - address) - 6 - 2 * brackets,
-                 address + 6 + brackets);
-    }
-    if ((st = p2pi_own_address(host, NULL, address != NULL ? inviter : NULL)) == P2P_OK &&
+    if (address != NULL)
+        p2pi_address_read(&inviter, address + strlen("tcp://"), strlen(address) - strlen("tcp://"), 0);
+    if ((st = p2pi_own_address(host, NULL, address != NULL ? inviter.host : NULL)) == P2P_OK &&
         strncmp(host, "127.", 4) == 0)
         return p2p_fail(P2P_EIO, "this machine has no address in a network: connect it, or give the host 127.0.0.1 "
                                  "if all sites run here");

@@ -136,32 +136,6 @@ p2pi_own_address(char text[P2PI_ADDRESS_TEXT], const char *interface, const char
     return st;
 }
 
-p2p_status
-p2pi_listener_open(int *fd, char endpoint[P2PI_LISTENER_ENDPOINT], const char *interface, const char *toward)
-{
-    address own = { 0 };
-    p2p_status st = find_address(&own, interface, toward);
-    in_port_t *port = own.any.sa_family == AF_INET ? &own.v4.sin_port : &own.v6.sin6_port;
-    char text[P2PI_ADDRESS_TEXT];
-
-    *fd = -1;
-    if (st != P2P_OK)
-        return st;
-    *port = 0;
-    format(&own, text);
-    if ((*fd = p2pi_os_socket(own.any.sa_family, SOCK_STREAM)) >= 0 &&
-        bind(*fd, &own.any, length_of(&own.any)) == 0 && listen(*fd, SOMAXCONN) == 0 &&
-        getsockname(*fd, &own.any, &(socklen_t){ sizeof own }) == 0) {
-        snprintf(endpoint, P2PI_LISTENER_ENDPOINT, "tcp://%s:%u", text, (unsigned)ntohs(*port));
-        return P2P_OK;
-    }
-    st = p2p_fail(P2P_EIO, "%s: no port can be opened: %s", text, strerror(errno));
-    if (*fd >= 0)
-        close(*fd);
-    *fd = -1;
-    return st;
-}
-
 /* Returns a descriptor, or -1 with errno. The node of a site uses the port again after a restart. */
 static int
 listen_at(address *own, unsigned port)
@@ -178,6 +152,23 @@ listen_at(address *own, unsigned port)
     close(fd);
     errno = error;
     return -1;
+}
+
+p2p_status
+p2pi_listener_open(int *fd, char endpoint[P2PI_LISTENER_ENDPOINT], const char *interface, const char *toward)
+{
+    address own = { 0 };
+    const p2p_status st = find_address(&own, interface, toward);
+    char text[P2PI_ADDRESS_TEXT];
+
+    *fd = -1;
+    if (st != P2P_OK)
+        return st;
+    format(&own, text);
+    if ((*fd = listen_at(&own, 0)) < 0)
+        return p2p_fail(P2P_EIO, "%s: no port can be opened: %s", text, strerror(errno));
+    snprintf(endpoint, P2PI_LISTENER_ENDPOINT, "tcp://%s:%u", text, p2pi_listener_port(*fd));
+    return P2P_OK;
 }
 
 /* Returns 0 unless the text is an address, * or [IPv6]. */

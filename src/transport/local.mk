@@ -2,6 +2,7 @@ libcore_la_SOURCES += \
 	%D%/endpoint.c %D%/endpoint.h \
 	%D%/host_name.c %D%/host_name.h \
 	%D%/listener.c %D%/listener.h \
+	%D%/pair_secret.c %D%/pair_secret.h \
 	%D%/transport.c %D%/transport.h \
 	%D%/dial/address.c %D%/dial/address.h \
 	%D%/dial/dial.c %D%/dial/dial.h \

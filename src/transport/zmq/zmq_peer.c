@@ -3,9 +3,9 @@
 #include "base/clock.h"
 #include "base/fail.h"
 #include "transport/endpoint.h"
+#include "transport/pair_secret.h"
 #include "transport/zmq/zmq_socket.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -159,20 +159,14 @@ static p2p_status
 connect_at_relay(const p2pi_zmq_peer *self, p2pi_tunnel **tunnel, void *socket, p2pi_way way)
 {
     const char *client = socket == self->dealer ? self->own->identity.public_key : self->key;
-    uint8_t secret[crypto_scalarmult_SCALARBYTES], point[crypto_scalarmult_BYTES], shared[crypto_scalarmult_BYTES];
     uint8_t subject[sizeof self->own->swarm + sizeof self->key];
-    const int valid = zmq_z85_decode(secret, self->own->identity.secret_key) != NULL &&
-                      zmq_z85_decode(point, self->key) != NULL && crypto_scalarmult(shared, secret, point) == 0;
 
     memcpy(subject, self->own->swarm, sizeof self->own->swarm);
     memcpy(subject + sizeof self->own->swarm, client, sizeof self->key);
-    if (valid)
-        crypto_generichash(way.token, sizeof way.token, subject, sizeof subject, shared, sizeof shared);
-    sodium_memzero(secret, sizeof secret);
-    sodium_memzero(shared, sizeof shared);
+    if (!p2pi_pair_secret(way.token, sizeof way.token, &self->own->identity, self->key, subject, sizeof subject))
+        return p2p_fail(P2P_EINVAL, "node %u: a relay needs security curve, and a valid key", self->rank);
     way.side = socket == self->dealer;
-    return valid ? p2pi_zmq_connect(tunnel, socket, &way)
-                 : p2p_fail(P2P_EINVAL, "node %u: a relay needs security curve, and a valid key", self->rank);
+    return p2pi_zmq_connect(tunnel, socket, &way);
 }
 
 static p2p_status

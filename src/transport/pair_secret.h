@@ -1,0 +1,19 @@
+/* Secrets that only the holders of two CURVE key pairs can derive. */
+#ifndef P2PI_PAIR_SECRET_H
+#define P2PI_PAIR_SECRET_H
+
+#include <p2popt/node.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/**
+ * Hash `subject`, keyed with the X25519 secret of both key pairs. Each use needs its own subject.
+ *
+ * @param size  bytes of the secret: 16 to 64.
+ * @param other public key in Z85.
+ * @return 0 if a key is invalid.
+ */
+int p2pi_pair_secret(uint8_t *secret, size_t size, const p2p_identity *own, const char *other, const void *subject,
+                     size_t len);
+
+#endif
