@@ -1,5 +1,6 @@
 #include "choose/masked_choice.h"
 
+#include "base/spec_name.h"
 #include "swarm/description.h"
 
 #include <math.h>
@@ -24,19 +25,13 @@ static const struct {
     { "svm", "proximal-newton" },
 };
 
-static int
-has_name(const char *spec, const char *name)
-{
-    return strcspn(spec, ":") == strlen(name) && strncmp(spec, name, strlen(name)) == 0;
-}
-
 static const char *
 method_for(const p2p_swarm *swarm, const p2pi_situation *is)
 {
     const char *problem = is->choice.problem != NULL ? p2p_problem_spec(is->choice.problem) : swarm->values.problem.s;
 
     for (size_t k = 0; k < sizeof methods / sizeof *methods; k++)
-        if (has_name(problem, methods[k].problem))
+        if (p2pi_spec_has_name(problem, methods[k].problem))
             return is->flags & P2PI_IF_PROX ? "proximal-newton" : methods[k].method;
     return NULL;
 }
@@ -51,8 +46,8 @@ keys_allow_masks(const p2pi_description *v, const p2pi_situation *is)
     const int is_complete =
         p2pi_situation_topology_is_free(is) || ((is->flags & P2PI_IF_ROOT) && 2 * is->graph.edges == n * (n - 1));
 
-    return has_name(v->shard.s, "own") && n >= 3 && !(is->flags & obstacles) && (is->flags & P2PI_IF_WHOLE) &&
-           is_complete && (v->min_nodes == 0 || (size_t)v->min_nodes >= n);
+    return p2pi_spec_has_name(v->shard.s, "own") && n >= 3 && !(is->flags & obstacles) &&
+           (is->flags & P2PI_IF_WHOLE) && is_complete && (v->min_nodes == 0 || (size_t)v->min_nodes >= n);
 }
 
 /* The two methods need all rows in double precision, and a masked run has no minima and maxima. */

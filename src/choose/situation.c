@@ -2,6 +2,7 @@
 
 #include "base/host.h"
 #include "base/sized.h"
+#include "base/spec_name.h"
 #include "data/origin.h"
 #include "problem/bound.h"
 #include "swarm/description.h"
@@ -24,10 +25,8 @@ static const double assumed_line = 1.25e6, assumed_latency = 0.03;
 static int
 is_one_of(const char *spec, const char *const *names)
 {
-    const size_t length = strcspn(spec, ":");
-
     for (; *names != NULL; names++)
-        if (strlen(*names) == length && strncmp(spec, *names, length) == 0)
+        if (p2pi_spec_has_name(spec, *names))
             return 1;
     return 0;
 }
@@ -148,7 +147,7 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
         self->flags |= P2PI_IF_PROGRAM | P2PI_IF_NOISE;
     if ((*path == '\0' || p2p_data_read(&data, path, NULL) == P2P_OK) &&
         p2p_problem_new(&problem, spec, data, P2P_F64, 0, data != NULL ? 1 : nodes, seed_of(swarm)) == P2P_OK)
-        add_problem(self, problem, is_one_of(p2p_swarm_get(swarm, "shard"), NAMES("own")) ? 1 : nodes);
+        add_problem(self, problem, p2pi_spec_has_name(p2p_swarm_get(swarm, "shard"), "own") ? 1 : nodes);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
     return self->assumed.dim && *path != '\0' ? assume_problem(self, spec, path) : P2P_OK;

@@ -2,6 +2,7 @@
 
 #include "base/fail.h"
 #include "base/spec.h"
+#include "base/spec_name.h"
 #include "base/text.h"
 #include "data/formats/lines.h"
 #include "data/origin.h"
@@ -155,7 +156,7 @@ check(const p2p_swarm *offer, p2p_status status)
 
     if (strcmp(p2p_swarm_get(offer, "security"), "curve") != 0)
         return p2p_fail(status, "security %s: tickets need curve", p2p_swarm_get(offer, "security"));
-    if (*p2p_swarm_get(offer, "data") != '\0' && strcmp(shard, "own") != 0 && strncmp(shard, "own:", 4) != 0)
+    if (*p2p_swarm_get(offer, "data") != '\0' && !p2pi_spec_has_name(shard, "own"))
         return p2p_fail(status, "shard %s: with tickets each site has its own table: expected own", shard);
     if (names_file(p2p_swarm_get(offer, "mixing")))
         return p2p_fail(status, "mixing %s names a file, which cannot travel with a ticket: expected a rule",

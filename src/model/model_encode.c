@@ -1,6 +1,7 @@
 #include "model/model_encode.h"
 
 #include "base/json/json_values.h"
+#include "base/spec_name.h"
 #include "swarm/node_names.h"
 
 #include <math.h>
@@ -246,7 +247,8 @@ data_json(const p2p_training *t)
     const char *colon, *suffix;
     char spec[P2P_TEXT_MAX + 2];
 
-    if (t->data == NULL || p2p_swarm_size(t->swarm) < 2 || strncmp(p2p_swarm_get(t->swarm, "shard"), "own", 3) != 0 ||
+    if (t->data == NULL || p2p_swarm_size(t->swarm) < 2 ||
+        !p2pi_spec_has_name(p2p_swarm_get(t->swarm, "shard"), "own") ||
         strncmp(t->data, "sample:", strlen("sample:")) == 0)
         return json_text(t->data);
     colon = strrchr(t->data, ':');

@@ -1,16 +1,11 @@
 /* The conditions for masks. The handshake compares all their inputs. */
 #include <p2popt/masks.h>
 
+#include "base/spec_name.h"
 #include "swarm/catalogue.h"
 #include "swarm/tolerate.h"
 
 #include <string.h>
-
-static int
-has_own_tables(const p2pi_description *v)
-{
-    return strcmp(v->shard.s, "own") == 0 || strncmp(v->shard.s, "own:", 4) == 0;
-}
 
 static int
 is_complete(const p2p_swarm *swarm)
@@ -53,8 +48,9 @@ p2p_swarm_unmasked(const p2p_swarm *swarm)
 {
     const p2pi_description *v;
 
-    if (swarm == NULL || !has_own_tables(v = &swarm->values))
+    if (swarm == NULL || !p2pi_spec_has_name(swarm->values.shard.s, "own"))
         return "the nodes have no tables of their own";
+    v = &swarm->values;
     if (swarm->count < 3)
         return swarm->count == 2 ? "there are only two sites" : "there is only one site";
     if (v->tolerate > 0 || strcmp(v->aggregator.s, "mean") != 0)

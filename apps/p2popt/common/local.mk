@@ -22,6 +22,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/method_choice.c %D%/method_choice.h \
 	%D%/option_names.c %D%/option_names.h \
 	%D%/output_file.c %D%/output_file.h \
+	%D%/own_tables.h \
 	%D%/plot.c %D%/plot.h \
 	%D%/program.c %D%/program.h \
 	%D%/progress.c %D%/progress.h \

@@ -4,13 +4,14 @@
 #include "common/link_list.h"
 #include "common/method_choice.h"
 #include "common/output_file.h"
+#include "common/own_tables.h"
 #include "common/short_form.h"
 #include "common/site_weights.h"
 #include "common/swarm_arguments.h"
 #include "common/swarm_part.h"
+#include "common/terminal.h"
 #include "common/tuned_swarm.h"
 #include "graph/topology_attackers.h"
-#include "common/terminal.h"
 #include "operate/host_list.h"
 #include "operate/site_list.h"
 
@@ -195,8 +196,7 @@ static void
 print_weights(const p2p_swarm *swarm)
 {
     const int has_rows = *p2p_swarm_get(swarm, "rows") != '\0';
-    const int shares_file =
-        *p2p_swarm_get(swarm, "data") != '\0' && strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) != 0;
+    const int shares_file = *p2p_swarm_get(swarm, "data") != '\0' && !has_own_tables(swarm);
     site_weights weights;
 
     if (site_weights_find(&weights, swarm, NULL, p2p_swarm_size(swarm)) == P2P_OK && weights.count > 0 &&
@@ -251,7 +251,7 @@ print_consent_hint(const p2p_swarm *swarm)
 {
     const char *why = p2p_swarm_unmasked(swarm);
 
-    if (why != NULL && p2p_swarm_size(swarm) > 1 && strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) == 0)
+    if (why != NULL && p2p_swarm_size(swarm) > 1 && has_own_tables(swarm))
         terminal_line(stderr,
                       "p2popt init: the run has no masks, because %s: each operator must agree with --allow-unmasked, "
                       "and --dry-run shows what the neighbours will see", why);
@@ -275,7 +275,7 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
             print_certificate(p, rank, stdout);
         else
             printf(" --rank %zu", rank);
-        if (strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) == 0)
+        if (has_own_tables(swarm))
             fputs(" --output .", stdout);
         if (is_behind_nat(swarm, rank))
             printf(" --control node-%zu.control", rank);

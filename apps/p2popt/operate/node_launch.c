@@ -1,5 +1,6 @@
 #include "operate/node_launch.h"
 
+#include "common/own_tables.h"
 #include "common/terminal.h"
 #include "os_process.h"
 
@@ -137,7 +138,7 @@ has_operand(const node_launch *self)
 }
 
 static int
-has_own_tables(const node_launch *self)
+has_file_per_rank(const node_launch *self)
 {
     return strstr(self->data.s, placeholder) != NULL;
 }
@@ -171,9 +172,9 @@ take_data(node_launch *self)
     expand(self, data, self->own_data.s, sizeof self->own_data.s);
     if (has_operand(self))
         self->argv[optind] = self->own_data.s;
-    else if (has_own_tables(self))
+    else if (has_file_per_rank(self))
         st = p2p_swarm_set(self->swarm, "data", self->own_data.s);
-    if (st == P2P_OK && has_own_tables(self) && !swarm_arguments_given("shard") &&
+    if (st == P2P_OK && has_file_per_rank(self) && !swarm_arguments_given("shard") &&
         strcmp(p2p_swarm_get(self->swarm, "shard"), "contiguous") == 0)
         st = p2p_swarm_set(self->swarm, "shard", "own");
     if (st != P2P_OK)
@@ -205,11 +206,11 @@ node_launch_find(node_launch *self, const char *description, int argc, char **ar
 static void
 print_choices(node_launch *self, const p2p_swarm *swarm, size_t nodes)
 {
-    if (self->table.choice.path != NULL && has_own_tables(self) &&
+    if (self->table.choice.path != NULL && has_file_per_rank(self) &&
         replace_path(&self->table.choice.data_spec, self->data.s) == P2P_OK)
         strcpy(self->table.output, "model");
     short_form_print(&self->command, &self->table);
-    if (self->table.choice.path != NULL && strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) != 0)
+    if (self->table.choice.path != NULL && !has_own_tables(swarm))
         terminal_line(stderr,
                       "p2popt node: the %zu ranks share the rows of %s; with --shard own, each has its own table",
                       nodes, self->data.s);

@@ -1,6 +1,7 @@
 #include "operate/node_validation.h"
 
 #include "common/data_file.h"
+#include "common/own_tables.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +26,7 @@ node_validation_open(node_validation *self, p2p_swarm *swarm)
     size_t nodes = p2p_swarm_size(swarm);
     p2p_status st;
 
-    if (strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) == 0)
+    if (has_own_tables(swarm))
         return P2P_OK; /* the node holds these rows out itself, after the sites have agreed on the columns */
     if (strstr(p2p_swarm_get(swarm, "shard"), "validation") == NULL || *p2p_swarm_get(swarm, "data") == '\0')
         return P2P_OK;

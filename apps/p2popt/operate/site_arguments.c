@@ -1,5 +1,7 @@
 #include "operate/site_arguments.h"
 
+#include "common/own_tables.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +37,7 @@ site_prepare(site_arguments *self, const char *output, p2p_node_config *config)
     config->allow_rare = self->allow_rare;
     config->allow_unmasked = self->allow_unmasked;
     config->record = self->record;
-    if (self->record == NULL && output != NULL && strncmp(p2p_swarm_get(config->swarm, "shard"), "own", 3) == 0) {
+    if (self->record == NULL && output != NULL && has_own_tables(config->swarm)) {
         snprintf(self->default_record, sizeof self->default_record, "%s/sent.jsonl", output);
         config->record = self->default_record;
     }

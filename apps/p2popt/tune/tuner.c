@@ -1,5 +1,6 @@
 #include "tune/tuner.h"
 
+#include "common/own_tables.h"
 #include "common/progress.h"
 #include "common/swarm_arguments.h"
 #include "run/tolerated_nodes.h"
@@ -284,7 +285,7 @@ replace_own_shard(tune_request *request)
     const char *rule = p2p_swarm_get(request->swarm, "shard"), *validation = strstr(rule, "validation=");
     char substitute[P2P_TEXT_MAX] = "contiguous";
 
-    if (strcmp(rule, "own") != 0 && strncmp(rule, "own:", 4) != 0)
+    if (!has_own_tables(request->swarm))
         return P2P_OK;
     request->own_shard = text_from(rule);
     if (validation != NULL)
