@@ -120,7 +120,7 @@ TESTS += %D%/swarm/transports.sh
 .PHONY: check-sites
 check-sites:
 	FAULTS=long $(MAKE) check TESTS="%D%/swarm/site_faults.sh %D%/swarm/addresses.sh"
-EXTRA_DIST += %D%/sites_lib.sh %D%/outbound_lib.sh
+EXTRA_DIST += %D%/sites_lib.sh %D%/meeting_lib.sh %D%/outbound_lib.sh
 EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt
 
 # Digests of the messages of every method, for results.sh.

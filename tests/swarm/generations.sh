@@ -2,42 +2,19 @@
 # invite --into: further sites join a swarm that has ended, or that still runs. Site RANK has the folder RANK.
 . "$SRCDIR/tests/swarm_lib.sh"
 . "$SRCDIR/tests/sites_lib.sh"
+. "$SRCDIR/tests/meeting_lib.sh"
 
-pooled_fit() { SITES=$1 python3 "$SRCDIR/tests/swarm/sites/pooled_fit.py" "$2" "${3-}"; }
 pooled_fit 5 write || exit 99
-free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
 
-show_logs() {
-    for log in ./*.log; do grep -v '^round\|^ ' "$log" | tail -n 4 | sed "s|^|$log: |"; done
-    return 1
-}
-# A scene ends the sites that a failed one has left.
-scene() {
-    [ -z "$started" ] || { kill -9 $started; wait; } 2>/dev/null
-    started=
-    mkdir "$work/$1" && cd "$work/$1" && cp -R ../0 ../1 ../2 ../3 ../4 .
-}
-# start NAME FOLDER ARGUMENT...: $pidNAME is the process of the command, and NAME.log has its output.
-start() {
-    name=$1 folder=$2
-    shift 2
-    : >"$name.log"
-    (cd "$folder" && exec "$P2POPT" "$@") >>"$name.log" 2>&1 </dev/null &
-    eval "pid$name=$!"
-    started="$started $!"
-}
-exits() { eval "ends \$pid$1 60" && is "$status" "$2" "status of $1" || show_logs; }
-has_ticket() { grep '^p2popt1' "$1.log" | sed -n "$2p" | grep .; }
 # guest RANK INVITER NUMBER-OF-THE-TICKET [OPTION]...
 guest() {
-    rank=$1 inviter=$2 number=$3
+    rank=$1 line=$(ticket "$3" "$2.log") || show_logs || return 1
     shift 3
-    wait_for 60 has_ticket "$inviter" "$number" || show_logs || return 1
-    start "$rank" "$rank" join "$(has_ticket "$inviter" "$number")" mine.csv --yes --name "site$rank" "$@"
+    start "$rank" "$rank" p2popt join "$line" mine.csv --yes --name "site$rank" "$@"
 }
 # three OPTION...: the first generation. Its guests have the options $first and $second.
 three() {
-    start 0 0 invite --nodes 3 mine.csv --label outcome --yes --name site0 "$@"
+    start 0 0 p2popt invite --nodes 3 mine.csv --label outcome --yes --name site0 "$@"
     guest 1 0 1 $first && guest 2 0 2 $second
 }
 all_exit() { for name; do exits "$name" 0 || return 1; done; }
@@ -52,11 +29,11 @@ is_optimum() {
 after_the_end() {
     scene ended && first="--limits rows=85" second= && three --host "127.0.0.1:$(free_port)" && all_exit 0 1 2 &&
         is_optimum 3 && code=$(sed -n 's/.*swarm code \([a-z2-7-]*\).*/\1/p' 0.log) || return 1
-    start 1 . join --into 1/mine-model --yes && logs 1 "waiting for an invitation" &&
-        start 0 0 invite --into mine-model --yes && guest 3 0 1 && exits 3 2 &&
+    start 1 . p2popt join --into 1/mine-model --yes && logs 1 "waiting for an invitation" &&
+        start 0 0 p2popt invite --into mine-model --yes && guest 3 0 1 && exits 3 2 &&
         said 3.log "this site is new in this generation" "--allow-unmasked" || return 1
     guest 3 0 2 --allow-unmasked && logs 0 "the member node 1 (site1) has agreed" &&
-        start 2 2 join --into mine-model --yes && all_exit 0 1 2 3 && is_optimum 4 &&
+        start 2 2 p2popt join --into mine-model --yes && all_exit 0 1 2 3 && is_optimum 4 &&
         said 3/mine-model/swarm.yaml "previous: \"3:$code\"" && said 2.log "new site: node 3 (site3)" "the run is masked" &&
         said 1.log "--limits rows=85" "the model to start from has 4 of the 4 features" &&
         pooled_fit 3 check 1/mine-model/earlier-1/coefficients.csv && test -f 1/mine-model/swarm-3.yaml
@@ -64,8 +41,8 @@ after_the_end() {
 check "a fourth site joins after the end, with its consent, and all have the optimum of the four" after_the_end
 
 fifth() {
-    start 0 0 invite --into mine-model --yes
-    for rank in 1 2 3; do start $rank $rank join --into mine-model --yes; done
+    start 0 0 p2popt invite --into mine-model --yes
+    for rank in 1 2 3; do start $rank $rank p2popt join --into mine-model --yes; done
     guest 4 0 1 --allow-unmasked && all_exit 0 1 2 3 4 && is_optimum 5
 }
 check "a generation has a next one" fifth
@@ -88,7 +65,7 @@ mistakes() {
 check "a mistake gives one line, and keeps the key" mistakes
 
 other_description() {
-    sed -i 's/^seed: .*/seed: 9/' 1/mine-model/swarm.yaml && start 0 0 invite --into mine-model --yes &&
+    sed -i 's/^seed: .*/seed: 9/' 1/mine-model/swarm.yaml && start 0 0 p2popt invite --into mine-model --yes &&
         refuses 1 "different descriptions" join --into 1/mine-model && kill $pid0 && exits 0 1 && is_optimum 5
 }
 check "a member with another description is refused" other_description
@@ -97,15 +74,15 @@ check "a member with another description is refused" other_description
 endless="--method nids --compressor identity --topology complete --rounds 4000000000 --tolerance 0 --report-every 500"
 while_running() {
     first="--allow-unmasked --follow" second=--allow-unmasked
-    three $endless --allow-unmasked "$@" && together && start new 0 invite --into mine-model --yes --allow-unmasked &&
+    three $endless --allow-unmasked "$@" && together && start new 0 p2popt invite --into mine-model --yes --allow-unmasked &&
         guest 3 new 1 --allow-unmasked && logs new "the member node 1 (site1) has agreed" && together || return 1
-    start approval 2 join --into mine-model --yes --allow-unmasked && all_exit 0 2 &&
+    start approval 2 p2popt join --into mine-model --yes --allow-unmasked && all_exit 0 2 &&
         logs 3 "3 of 3 neighbours" && logs 1 "3 of 3 neighbours" || return 1
     is "$(grep -h '^stopped after round' 0.log 1.log 2.log | cut -d: -f1 | uniq -c | awk '{ print $1 }')" 3 "equal ends" &&
         mv new.log 0.log && pid0=$pidnew || return 1
-    start new 0 invite --into mine-model --yes --method newton --tolerance auto --rounds 100 &&
+    start new 0 p2popt invite --into mine-model --yes --method newton --tolerance auto --rounds 100 &&
         guest 4 new 1 --allow-unmasked && logs 1 "follow does not agree.* changes the key method" || return 1
-    for rank in 1 2 3; do start "next$rank" $rank join --into mine-model --yes; done
+    for rank in 1 2 3; do start "next$rank" $rank p2popt join --into mine-model --yes; done
     all_exit 0 1 approval 3 new next1 next2 next3 4 && is_optimum 5 && said next1.log "changes method from"
 }
 running() { scene running && while_running --host "127.0.0.1:$(free_port)"; }
@@ -113,26 +90,16 @@ check "a running swarm goes on until all agree, and --follow agrees only to new 
 
 robust() {
     scene robust && set -- --allow-unmasked --allow-missing &&
-        start 0 0 invite --nodes 4 mine.csv --label outcome --yes --host "127.0.0.1:$(free_port)" --tolerate 1 \
+        start 0 0 p2popt invite --nodes 4 mine.csv --label outcome --yes --host "127.0.0.1:$(free_port)" --tolerate 1 \
             --problem logistic:lambda=0.1 --rounds 4000000000 --report-every 500 "$@" &&
         guest 1 0 1 --follow "$@" && guest 2 0 2 "$@" && guest 3 0 3 "$@" && together &&
         said 1.log "follow does nothing in a robust swarm" || return 1
-    start new 0 invite --into mine-model --yes --rounds 20 --allow-unmasked && guest 4 new 1 "$@" || return 1
-    for rank in 1 2 3; do start "next$rank" $rank join --into mine-model --yes --allow-unmasked; done
+    start new 0 p2popt invite --into mine-model --yes --rounds 20 --allow-unmasked && guest 4 new 1 "$@" || return 1
+    for rank in 1 2 3; do start "next$rank" $rank p2popt join --into mine-model --yes --allow-unmasked; done
     all_exit new next1 next2 next3 4 && said next1.log "the model to start from has" && said 4.log "4 of 4 neighbours"
 }
 check "each site of a robust swarm approves, and stops its own node" robust
 
-at_relay() {
-    scene relay && port=$(free_port) || return 1
-    twist3 transitrelay --port="tcp:$port:interface=127.0.0.1" >relay.out 2>&1 &
-    started="$started $!"
-    wait_for 60 grep -q "starting on" relay.out && while_running --relay "127.0.0.1:$port" &&
-        ! grep tcp:// 4/mine-model/swarm.yaml
-}
-if command -v twist3 >/dev/null; then
-    check "so does a swarm whose sites reach only a relay" at_relay
-else
-    skip "a new generation at a relay" "needs magic-wormhole-transit-relay"
-fi
+at_relay() { scene relay && local_relay && while_running --relay "127.0.0.1:$port" && ! grep tcp:// 4/mine-model/swarm.yaml; }
+check_with_relay "so does a swarm whose sites reach only a relay" at_relay
 plan

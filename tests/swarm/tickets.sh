@@ -2,34 +2,18 @@
 # p2popt invite and p2popt join as processes. Site RANK works in the folder RANK, and has the log RANK.log.
 . "$SRCDIR/tests/swarm_lib.sh"
 . "$SRCDIR/tests/sites_lib.sh"
+. "$SRCDIR/tests/meeting_lib.sh"
 
-mkdir bin && ln -s "$P2POPT" bin && PATH=$work/bin:$PATH
-pooled_fit() { python3 "$SRCDIR/tests/swarm/sites/pooled_fit.py" "$@"; }
-pooled_fit write || exit 99
+pooled_fit 3 write || exit 99
 here="--host 127.0.0.1" via=
 
-# For a site that restarts. Another suite could take a default port in the meantime.
-free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
-scene() { mkdir "$work/$1" && cd "$work/$1" && cp -R ../0 ../1 ../2 . && : >tickets; }
-# start NAME FOLDER COMMAND...: $pidNAME is its process.
-start() {
-    name=$1 folder=$2
-    shift 2
-    : >"$name.log"
-    (cd "$folder" && exec "$@") >>"$name.log" 2>&1 </dev/null &
-    eval "pid$name=$!"
-    started="$started $!"
-}
 invite() { start 0 0 sh -c 'exec "$@" >../tickets' sh $via p2popt invite mine.csv --label outcome --yes --name ulm "$@"; }
-ticket() { wait_for 60 has_ticket "$1" && sed -n "$1p" tickets; }
-has_ticket() { [ "$(grep -c '^p2popt1[a-z2-7]*$' tickets)" -ge "$1" ]; }
 # join RANK NUMBER-OF-THE-TICKET [OPTION]...
 join() {
     rank=$1 line=$(ticket "$2") || show_logs || return 1
     shift 2
     start "$rank" "$rank" $via p2popt join "$line" mine.csv --yes "$@"
 }
-exits() { eval "ends \$pid$1 60" && is "$status" "$2" "status of $1" || show_logs; }
 # refused STATUS TEXT TICKET [ARGUMENT]...: the last line has the text, and no folder remains.
 refused() {
     expected=$1 text=$2
@@ -39,7 +23,7 @@ refused() {
 }
 code_in() { sed -n "s/.*$2 code \([a-z2-7-]\{19,\}\).*/\1/p" "$1.log" | tail -n 1; }
 has_pooled_fit() {
-    exits 0 0 && exits 1 0 && exits 2 0 && pooled_fit check 0/mine-model/coefficients.csv || return 1
+    exits 0 0 && exits 1 0 && exits 2 0 && pooled_fit 3 check 0/mine-model/coefficients.csv || return 1
     for rank in 1 2; do
         cmp 0/mine-model/model.json $rank/mine-model/model.json && [ -n "$(code_in 0 swarm)" ] &&
             is "$(code_in $rank swarm)" "$(code_in 0 swarm)" "swarm code" || return 1
@@ -194,7 +178,7 @@ late_start() {
     scene late && invite --nodes 3 $here && join 1 1 && join 2 2 --dry-run $here:"$(free_port)" && exits 2 0 &&
         [ ! -s 2/mine-model/sent.jsonl ] &&
         mv 2.log dry.log && start 2 2 sh -c "exec $(sed -n 's/.*to start this site: //p' dry.log)" && exits 2 0 &&
-        exits 0 0 && pooled_fit check 2/mine-model/coefficients.csv
+        exits 0 0 && pooled_fit 3 check 2/mine-model/coefficients.csv
 }
 check "after a dry run, the printed command starts the site" late_start
 
@@ -219,17 +203,12 @@ while True:
 check "no ticket names a server that is no relay" no_relay
 
 at_relay() {
-    scene relay && port=$(free_port) && start relay . twist3 transitrelay --port="tcp:$port:interface=127.0.0.1" &&
-        logs relay "starting on" && invite --nodes 3 --relay "127.0.0.1:$port" && join 1 1 && logs 0 "has agreed" &&
+    scene relay && local_relay && invite --nodes 3 --relay "127.0.0.1:$port" && join 1 1 && logs 0 "has agreed" &&
         refused 1 "it has been used" "$(ticket 1)" 2/mine.csv && join 2 2 $here && has_pooled_fit &&
         said 2.log "node 0 (ulm) at relay://127.0.0.1:$port" && grep "member: node 1 .* at relay://" 2.log &&
         grep "member: node 2 .* at tcp://" 2.log
 }
-if command -v twist3 >/dev/null; then
-    check "sites meet at a relay, and use it unless they name a host" at_relay
-else
-    skip "sites meet at a relay" "needs magic-wormhole-transit-relay"
-fi
+check_with_relay "sites meet at a relay, and use it unless they name a host" at_relay
 
 # Site 2 has no default route.
 one_network() {

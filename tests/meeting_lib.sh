@@ -1,0 +1,42 @@
+# Sites that meet with tickets. Sourced after swarm_lib.sh and sites_lib.sh. Site RANK works in the folder RANK.
+
+# pooled_fit SITES write, or pooled_fit SITES check COEFFICIENTS.CSV
+pooled_fit() { SITES=$1 python3 "$SRCDIR/tests/swarm/sites/pooled_fit.py" "$2" "${3-}"; }
+# For a site that restarts. Another suite could take a default port in the meantime.
+free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
+
+show_logs() {
+    for log in ./*.log; do grep -v '^round\|^ ' "$log" | tail -n 6 | sed "s|^|$log: |"; done
+    return 1
+}
+# scene NAME: end the sites that a failed test has left, and enter a new folder with copies of the tables.
+scene() {
+    [ -z "$started" ] || { kill -9 $started; wait; } 2>/dev/null
+    started=
+    mkdir "$work/$1" && cd "$work/$1" && cp -R ../[0-9] . && : >tickets
+}
+# start NAME FOLDER COMMAND...: $pidNAME is its process, and NAME.log has its output.
+start() {
+    name=$1 folder=$2
+    shift 2
+    : >"$name.log"
+    (cd "$folder" && exec "$@") >>"$name.log" 2>&1 </dev/null &
+    eval "pid$name=$!"
+    started="$started $!"
+}
+# exits NAME STATUS [SECONDS]
+exits() { eval "ends \$pid$1 ${3:-60}" && is "$status" "$2" "status of $1" || show_logs; }
+
+# ticket NUMBER [FILE]: wait for this ticket, and print it.
+ticket() { wait_for 60 printed_ticket "$@" && printed_ticket "$@"; }
+printed_ticket() { grep '^p2popt1[a-z2-7]*$' "${2:-tickets}" | sed -n "$1p" | grep .; }
+
+# check_with_relay TITLE COMMAND...: the command calls local_relay, which sets $port.
+check_with_relay() {
+    if command -v twist3 >/dev/null; then check "$@"; else skip "$1" "needs magic-wormhole-transit-relay"; fi
+}
+local_relay() {
+    port=$(free_port) && start relay . twist3 transitrelay --port="tcp:$port:interface=127.0.0.1" && logs relay "starting on"
+}
+
+mkdir bin && ln -s "$P2POPT" bin && PATH=$work/bin:$PATH || exit 99
