@@ -44,7 +44,7 @@ int p2pi_old_members_lack(const p2pi_old_members *self, size_t rank);
 /** Returns 1 if a member has not confirmed the end of the meeting. */
 int p2pi_old_members_await_receipt(const p2pi_old_members *self);
 int p2pi_old_members_own(const p2pi_old_members *self, int fd);
-/** Tell the members that the meeting has failed. */
+/** Notify the members that the meeting has failed. */
 void p2pi_old_members_dismiss(p2pi_old_members *self);
 
 #endif
