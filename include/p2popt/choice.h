@@ -31,6 +31,9 @@ typedef struct {
  */
 P2P_API p2p_status p2p_swarm_choose(p2p_swarm *swarm, p2p_choice *choice);
 
+/** 1 if p2p_swarm_set or a file has set the key, even to its default. Otherwise 0: a program may choose the value. */
+P2P_API int p2p_swarm_is_given(const p2p_swarm *swarm, const char *key);
+
 /**
  * Receives the specs of one candidate. They are valid during the call.
  *

@@ -298,6 +298,12 @@ choose(decision *self)
     return suits_newton(self) ? choose_newton(self) : choose_fastest(self);
 }
 
+int
+p2p_swarm_is_given(const p2p_swarm *swarm, const char *key)
+{
+    return p2p_swarm_get(swarm, key) != NULL && p2pi_swarm_is_given(swarm, key);
+}
+
 p2p_status
 p2p_swarm_choose(p2p_swarm *swarm, p2p_choice *choice)
 {

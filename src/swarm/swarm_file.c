@@ -281,7 +281,7 @@ write_quantity(FILE *out, p2p_quantity kind, const char *plain)
 }
 
 static void
-write_key(FILE *out, const p2p_option *option, const char *value)
+write_key(FILE *out, const p2p_option *option, const char *value, int is_comment)
 {
     fprintf(out, "\n# %s\n", option->help);
     if (option->type == P2P_OPT_CHOICE)
@@ -290,7 +290,7 @@ write_key(FILE *out, const p2p_option *option, const char *value)
         fputs("# Seconds, or a time with a unit such as 500ms or 2h.\n", out);
     if (option->type == P2P_OPT_SIZE)
         fputs("# Bytes, or a size with a unit such as 64kB or 4MiB.\n", out);
-    fprintf(out, "%s: ", option->key);
+    fprintf(out, "%s%s: ", is_comment ? "#" : "", option->key);
     if (option->type == P2P_OPT_TEXT)
         write_quoted(out, "", value);
     else if (option->type == P2P_OPT_TIME || option->type == P2P_OPT_SIZE)
@@ -313,14 +313,24 @@ write_member(FILE *out, const p2pi_member *member)
     fputc('\n', out);
 }
 
+/* A program has defaults of its own. A file has another default of connect-timeout, so it must state this key. */
+static int
+is_open(const p2p_swarm *self, const char *key)
+{
+    return !p2pi_swarm_is_given(self, "problem") && !p2pi_swarm_is_given(self, "data") &&
+           !p2pi_swarm_is_given(self, key) && strcmp(key, "connect-timeout") != 0;
+}
+
 static void
 write_description(FILE *out, const p2p_swarm *self)
 {
     const p2p_option *all = p2p_swarm_options();
 
     fputs("# A swarm of p2popt: the common settings and the addresses of its nodes. See p2popt-swarm(5).\n", out);
+    if (is_open(self, "problem"))
+        fputs("# The program may choose each key that has # before it. Remove the # to set the key.\n", out);
     for (size_t i = 0; all[i].key != NULL; i++)
-        write_key(out, &all[i], self->text[i]);
+        write_key(out, &all[i], self->text[i], is_open(self, all[i].key));
     fputs("\n# The nodes in the order of their numbers, from 0: where each listens, and its public key.\n", out);
     fputs(self->count > 0 ? "nodes:\n" : "nodes: []\n", out);
     for (size_t i = 0; i < self->count; i++)

@@ -389,11 +389,28 @@ read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
     check_idle_options(p, swarm);
 }
 
+/* Without a problem, a default stays unset, so that a program can tell it from a wish of the user. */
+static p2p_status
+choose_for_program(init_request *p, p2p_swarm *swarm)
+{
+    p2p_swarm *chosen;
+    p2p_status st = p2p_swarm_copy_settings(&chosen, swarm);
+
+    if (st == P2P_OK)
+        st = method_choice_apply(&p->choice, chosen, p->nodes, NULL);
+    for (const p2p_option *option = p2p_swarm_options(); st == P2P_OK && option->key != NULL; option++)
+        if (strcmp(p2p_swarm_get(chosen, option->key), p2p_swarm_get(swarm, option->key)) != 0)
+            st = p2p_swarm_set(swarm, option->key, p2p_swarm_get(chosen, option->key));
+    p2p_swarm_destroy(&chosen);
+    return st;
+}
+
 static p2p_status
 prepare(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     p2p_swarm *of_sites = NULL;
-    p2p_status st = method_choice_apply(&p->choice, swarm, p->nodes, NULL);
+    p2p_status st =
+        p->has_problem ? method_choice_apply(&p->choice, swarm, p->nodes, NULL) : choose_for_program(p, swarm);
 
     if (st == P2P_OK && (st = check_all(p, swarm, identities)) == P2P_OK && p->sites.count > 0) {
         st = add_sites(p, swarm, &of_sites);
