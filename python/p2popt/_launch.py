@@ -9,6 +9,7 @@ import os
 import socket
 import threading
 import time
+import weakref
 from typing import Any, Callable, Iterator, Sequence
 
 from ._library import ffi, lib, sized, text
@@ -26,6 +27,7 @@ class Seat:
     nodes: Any  #: a p2p_swarm with the nodes
     identity: Any  #: the p2p_identity of this process
     listener: socket.socket | None  #: it keeps the port between two nodes
+    users: weakref.WeakSet = dataclasses.field(default_factory=weakref.WeakSet)  #: the nodes that are connected
 
     def __del__(self) -> None:
         lib.p2p_identity_clear(self.identity)
@@ -35,6 +37,8 @@ class Seat:
     @contextlib.contextmanager
     def descriptor(self) -> Iterator[int]:
         """Provide a listen_fd for a new node. If the node fails before it has taken the descriptor, close it."""
+        if any(not node.end for node in self.users):  # Two nodes would accept the connections of each other.
+            raise InvalidArgument("another node or model uses this swarm: let it leave, or make a swarm for each")
         if not self.listener:
             yield 0
             return

@@ -187,6 +187,7 @@ class Node:
         open_node(
             self.swarm, self, self._handle, own=own, background=1, **(self._resume_from(state) if state else {})
         )
+        swarm.set_user(self, True)
         self.kept = kept
 
     def _resume_from(self, state: bytes) -> dict[str, Any]:
@@ -330,6 +331,7 @@ class Node:
 
     def disconnect(self) -> None:
         """Leave the swarm without a change of x. The other nodes continue. `report` and `state` remain available."""
+        self.swarm.set_user(self, False)
         check(_disconnect(self._node))
 
     def leave(self) -> None:
@@ -349,6 +351,7 @@ class Node:
 
     def close(self) -> None:
         """Leave the run at once, and free the node. The next node of this rank begins a new run with the others."""
+        self.swarm.set_user(self, False)
         self._close()
 
     def __enter__(self) -> "Node":

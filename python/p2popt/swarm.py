@@ -201,9 +201,8 @@ class Swarm:
         return type(self)(**{**self._arguments, **arguments})
 
     def with_defaults(self, **settings: Setting) -> "Swarm":
-        """Return a copy with other defaults. A file that states the default of the library does not override them."""
-        plain = Swarm()
-        unset = [name for name in settings if name not in self._arguments and self[name] == plain[name]]
+        """Return a copy that has these values for the keys that no argument and no file has set."""
+        unset = [name for name in settings if not lib.p2p_swarm_is_given(self.handle, _key(name))]
         return self.replace(**{name: settings[name] for name in unset})
 
     def __len__(self) -> int:
@@ -248,6 +247,11 @@ class Swarm:
     def listener(self) -> ContextManager[int]:
         """Provide the listen_fd of a new node. 0: the node binds its endpoint itself."""
         return self._seat.descriptor() if self._seat else contextlib.nullcontext(0)
+
+    def set_user(self, node: Any, is_connected: bool) -> None:
+        """Record whether a node uses the listener."""
+        if self._seat:
+            (self._seat.users.add if is_connected else self._seat.users.discard)(node)
 
     def _rank_of_key(self) -> int:
         keys = [text(lib.p2p_swarm_public_key(self.handle, rank)) for rank in range(len(self))]

@@ -149,3 +149,12 @@ def test_the_store_may_have_the_cards_of_ranks_before_a_restart(earlier):
     if earlier:
         in_threads(old, earlier)
     assert in_threads(new, 2) == [[b"new 0", b"new 1"]] * 2
+
+
+def test_a_swarm_has_one_node_at_a_time():
+    (swarm,) = gathered(1, method="sgd:step=1")
+    with p2popt.Node(swarm, np.zeros(2)) as first:
+        with pytest.raises(p2popt.InvalidArgument, match="another node or model uses this swarm"):
+            p2popt.Node(swarm.replace(seed=2), np.zeros(2))
+        first.disconnect()
+        p2popt.Node(swarm, np.zeros(2)).close()

@@ -34,7 +34,7 @@ def _is_linear(optimizer: torch.optim.Optimizer) -> bool:
 def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]:
     """Return the swarm, and the steps in a round. None: the time of the swarm key `every` ends a round."""
     if isinstance(every, str) and every[-1:].isalpha():
-        swarm = swarm.with_defaults(method="local-sgd", topology="complete").replace(every=every)
+        swarm = swarm.replace(every=every)
     elif every is not None and not (isinstance(every, int) and every >= 1):
         raise InvalidArgument(f"every={every!r}: expected a whole number of at least 1, or a time such as '30s'")
     if float(swarm["every"]) == 0:
