@@ -46,7 +46,7 @@ COMPRESSED = [
     torch_training.Setting("PowerSGD", rank=1),
     torch_training.Setting("PowerSGD", rank=4),
     torch_training.Setting("p2popt"),
-    torch_training.Setting("p2popt", compressor="qinf:bits=4,code=huffman"),
+    torch_training.Setting("p2popt", compressor="qinf:bits=3,round=near"),
 ]
 ACCURACY_MARGIN = 0.5  # points below DDP
 

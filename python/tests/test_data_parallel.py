@@ -1,5 +1,6 @@
 """DataParallel gives the weights of one process that averages the gradients, as DDP does."""
 
+import collections
 import contextlib
 import copy
 import dataclasses
@@ -7,6 +8,7 @@ import gc
 import io
 import os
 import subprocess
+import types
 
 import numpy as np
 import pytest
@@ -20,6 +22,7 @@ from training import digits, flat, loss_of, momentum, network, samples, train
 
 import p2popt
 from p2popt.torch import DataParallel
+from p2popt.torch._exchange import _COMPRESSOR as DEFAULT, describe
 
 NODES, STEPS = 3, 6
 
@@ -88,6 +91,42 @@ class GradientPenalty(Plain):
         output = model(x).sum()
         (slope,) = torch.autograd.grad(output, x, create_graph=True)
         (output + slope.square().sum()).div(100).backward()
+
+
+class GradientPenaltyAlone(Plain):
+    def backward(self, model, rank, step):
+        loss_of(model, rank, step).backward()
+        x = samples(rank, step)[0].requires_grad_()
+        torch.autograd.grad(model(x).sum(), x, create_graph=True)[0].square().mean().backward()
+
+
+class CheckpointAroundTheModel(Plain):
+    def backward(self, model, rank, step):
+        checkpoint(loss_of, model, rank, step, use_reentrant=False).backward()
+
+
+class MovedThereAndBack(Plain):
+    def step(self, model, optimizers):
+        super().step(model, optimizers)
+        getattr(model, "module", model)[3].double().float()  # as cpu() and cuda() around torch.save
+
+
+class WeightPenaltyAlone(Plain):
+    def backward(self, model, rank, step):
+        loss_of(model, rank, step).backward()
+        sum(parameter.square().sum() for parameter in model.parameters()).div(100).backward()
+
+
+class OtherContainers(Plain):
+    class model(nn.Sequential):
+        def __init__(self):
+            super().__init__(*network())
+
+        def forward(self, x):
+            return types.SimpleNamespace(heads=collections.UserDict(best=super().forward(x).max(1)))
+
+    def backward(self, model, rank, step):
+        model(samples(rank, step)[0]).heads["best"].values.mean().backward()
 
 
 class Autocast(Plain):
@@ -230,6 +269,22 @@ def test_the_default_compresses_and_has_the_accuracy_of_ddp_on_digits_sorted_by_
         assert ddp > 95 and percent >= ddp - 1 and bits < 2
 
 
+def test_the_default_trains_the_rare_words_of_an_embedding():
+    def node(swarm, rank):
+        torch.manual_seed(0)
+        model, generator = DataParallel(nn.Embedding(32, 256), swarm), torch.Generator().manual_seed(rank)
+        optimizer = torch.optim.Adam(model.parameters(), lr=0.05)
+        for _ in range(150):
+            optimizer.zero_grad()
+            noise = torch.randn(32, 256, generator=generator)
+            (frequencies @ (model(torch.arange(32)) - noise).square()).sum().backward()
+            optimizer.step()
+        return model.weight[16:].square().mean().item()
+
+    frequencies = torch.logspace(0, -4, 32)
+    assert simulated(node, 2)[0] < 1.2 * exact(node, 2)[0]
+
+
 @pytest.mark.parametrize("compressor", ["topk:k=20%", "sign", "randk:k=25%", "lowrank:rank=1"])
 def test_other_compressors_reach_the_minimum(compressor):
     def node(swarm, rank):
@@ -361,6 +416,40 @@ def test_equal_batches_get_a_message(caplog):
     assert ["same batches" in message for message in caplog.messages] == [True] * NODES
 
 
+def test_a_frozen_critic_has_no_equal_batches(caplog):
+    def node(swarm, rank):
+        model = DataParallel(network(), swarm)
+        loss_of(model, rank, 0).backward()
+        model.requires_grad_(False)(samples(rank, 1)[0].requires_grad_()).sum().backward()
+
+    exact(node)
+    assert not caplog.messages
+
+
+@pytest.mark.parametrize("rate", [0, 0.1])
+def test_steps_without_rounds_get_a_message(rate, caplog):
+    def node(swarm, rank):
+        model = DataParallel(network(), swarm)
+        for step in range(40):
+            model.module[0].bias.data -= (
+                rate * torch.autograd.grad(loss_of(model, rank, step), model.module[0].bias)[0]
+            )
+
+    exact(node, 1)
+    assert sum("average no gradients" in message for message in caplog.messages) == (rate > 0)
+
+
+def test_the_module_can_be_trained_alone_after_the_node_has_left():
+    def node(swarm, rank):
+        model = DataParallel(network(), swarm)
+        train(model, momentum(model), rank, range(2))
+        model.leave()
+        train(model.module, momentum(model), rank, range(2))
+        return tuple(flat(model))
+
+    assert len(set(exact(node))) == NODES
+
+
 def test_drifting_replicas_are_an_error():
     def node(swarm, rank):
         model = DataParallel(network(), swarm)
@@ -482,6 +571,20 @@ def test_the_description_of_init_compresses(tmp_path):
     subprocess.run([*command, "--host", hosts, "--port-base", str(free_ports(1)[0])], check=True)
     models, bits = zip(*run(node, p2popt.Swarm.read(tmp_path / "swarm.yaml")))
     assert len(set(models)) == 1 and max(bits) < 6
+
+
+def test_a_key_of_a_file_counts_even_with_the_default_of_the_library(tmp_path):
+    def described(*options):
+        command = [f"{os.environ['BUILDDIR']}/p2popt", "init", "-n", "2", "--force", "-o", tmp_path, *options]
+        subprocess.run(command, check=True)
+        return describe(p2popt.Swarm.read(tmp_path / "swarm.yaml", rank=0))
+
+    assert described()["compressor"] == described("--method", "sgd")["compressor"] == DEFAULT
+    assert described("--compressor", "qinf:bits=4")["compressor"] == "qinf:bits=4"
+    assert described("--rounds", "1000").with_defaults(rounds=7)["rounds"] == "1000"
+    for options, words in (["--method", "cold"], "method cold"), (["--topology", "ring"], "topology ring"):
+        with pytest.raises(p2popt.NotSupported, match=words):
+            described(*options)
 
 
 def test_misuse():

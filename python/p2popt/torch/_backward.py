@@ -6,7 +6,9 @@ older than all other nodes of the graph. Autograd runs the youngest node that is
 
 import dataclasses
 import threading
+import types
 import weakref
+from collections.abc import MutableMapping
 from typing import Any, Callable
 
 import numpy as np
@@ -17,30 +19,34 @@ from ._exchange import Exchange
 from ._site import Site
 from ._vector import real
 
+_RECORDS = torch.distributions.Distribution, types.SimpleNamespace
+
 
 def weakly(method: Callable[..., None], *first: Any) -> Callable[..., None]:
     """Autograd hides its hooks from the garbage collector. They must not keep a node open."""
     reference = weakref.WeakMethod(method)
 
-    def call(*_ignored: Any) -> None:
+    def call(*others: Any) -> None:
         if alive := reference():
-            alive(*first)
+            alive(*first, *others)
 
     return call
 
 
 class _Tie(torch.autograd.Function):
-    """The identity. Its backward pass calls a function, and reaches the anchor."""
+    """The identity. Its backward pass calls `begin`. The anchor gets the gradient 1 if the pass averages, else 0."""
 
     @staticmethod
-    def forward(context: Any, output: torch.Tensor, anchor: torch.Tensor, begin: Callable[[], None]) -> torch.Tensor:
-        context.begin, context.zero = begin, anchor.detach()
+    def forward(context: Any, output: torch.Tensor, anchor: torch.Tensor, begin: Callable, averages: bool) -> Any:
+        context.anchor, context.begin, context.averages = anchor, begin, averages
         return output.detach()  # A view would forbid operations in place.
 
     @staticmethod
-    def backward(context: Any, gradient: torch.Tensor) -> tuple[torch.Tensor, torch.Tensor, None]:
-        context.begin()
-        return gradient, context.zero, None
+    def backward(context: Any, gradient: torch.Tensor) -> tuple[torch.Tensor, torch.Tensor, None, None]:
+        context.begin(context.averages)
+        if torch.is_grad_enabled():  # create_graph: the pass of a gradient penalty must reach the anchor too
+            gradient = _Tie.apply(gradient, context.anchor, context.begin, context.averages)
+        return gradient, torch.full_like(context.anchor, context.averages), None, None
 
 
 def _replace_tensors(value: Any, function: Callable[[torch.Tensor], torch.Tensor]) -> Any:
@@ -49,64 +55,70 @@ def _replace_tensors(value: Any, function: Callable[[torch.Tensor], torch.Tensor
     if isinstance(value, (list, tuple)):
         items = [_replace_tensors(item, function) for item in value]
         return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
-    if isinstance(value, dict):
+    if isinstance(value, MutableMapping):
         for key in list(value):
             value[key] = _replace_tensors(value[key], function)
-    elif dataclasses.is_dataclass(value) or isinstance(value, torch.distributions.Distribution):
-        for name in list(getattr(value, "__dict__", ())) or [field.name for field in dataclasses.fields(value)]:
+    elif dataclasses.is_dataclass(value) or isinstance(value, _RECORDS):
+        for name in list(vars(value)) if hasattr(value, "__dict__") else [f.name for f in dataclasses.fields(value)]:
             object.__setattr__(value, name, _replace_tensors(getattr(value, name), function))
     return value
+
+
+def _accumulator_of(parameter: torch.Tensor) -> Any:
+    """It runs once in a pass, also for a shared parameter. It lives only with a reference."""
+    required = parameter.requires_grad
+    accumulator = parameter.requires_grad_().expand_as(parameter).grad_fn.next_functions[0][0]
+    parameter.requires_grad_(required)
+    return accumulator
 
 
 class Backward:
     def __init__(self, parameters: dict[str, torch.Tensor]) -> None:
         self.link: Exchange | Site | None = None
+        self.has_left = False
         self._names, self._parameters = list(parameters), list(parameters.values())
+        self._accumulators: list[Any] = [None] * len(parameters)
         self._used = np.zeros(len(parameters), bool)  # since the last round
         self._seen: set[int] = set()  # in this pass
         self._sent: set[int] = set()
         self._averages: bool | None = None  # None: the pass has not reached an output
+        self._is_tied = False  # a pass has reached an output since the last forward pass
         self._place: tuple[Any, ...] = ()
         self._install()
 
+    @torch.enable_grad()
     def _install(self) -> None:
-        """The accumulator of a parameter changes with its device and type. The ages of nodes count for each thread."""
-        first = self._parameters[0]
-        if self._place == (place := (first.device, first.dtype, threading.get_ident())):
-            return
-        for _, handle in self._hooks if self._place else ():
-            handle.remove()
-        with torch.enable_grad():
-            self._anchor = torch.zeros((), device=first.device).requires_grad_().clone()
-            self._hooks = list(map(self._watch, range(len(self._parameters))))
-        self._anchor.register_hook(weakly(self._end))
-        self._place = place
-
-    def _watch(self, index: int) -> tuple[Any, Any]:
-        """The accumulator runs once in a pass, also for a shared parameter. It lives only with a reference."""
-        parameter, required = self._parameters[index], self._parameters[index].requires_grad
-        accumulator = parameter.requires_grad_().expand_as(parameter).grad_fn.next_functions[0][0]
-        parameter.requires_grad_(required)
-        return accumulator, accumulator.register_hook(weakly(self._arrive, index))
+        """A parameter gets a new accumulator when it moves, also there and back. Ages of nodes count for each thread."""
+        for index, accumulator in enumerate(map(_accumulator_of, self._parameters)):
+            if accumulator is not self._accumulators[index]:
+                accumulator.register_hook(weakly(self._arrive, index))
+                self._accumulators[index] = accumulator
+        if self._place != (place := (self._parameters[0].device, threading.get_ident())):
+            self._anchor = torch.zeros((), device=place[0]).requires_grad_().clone()
+            self._anchor.register_hook(weakly(self._end))
+            self._place = place
 
     def is_incomplete(self) -> bool:
         return bool(self._sent)
 
     def before_forward(self) -> None:
+        """A checkpoint around the model calls this within a backward pass, whose gradients then leave at its end."""
         if self._sent:
             raise NotSupported("the last backward pass has not ended: it has failed, or had the argument inputs")
-        self._averages = None
+        if self._is_tied:
+            self._seen.clear()
+        self._averages, self._is_tied = None, False
         self._install()
 
     def tie(self, outputs: Any, averages: bool) -> Any:
-        begin = weakly(self._begin, averages)
-        return _replace_tensors(outputs, lambda output: _Tie.apply(output, self._anchor, begin))
+        begin = weakly(self._begin)
+        return _replace_tensors(outputs, lambda output: _Tie.apply(output, self._anchor, begin, averages))
 
     def _begin(self, averages: bool) -> None:
-        self._averages = self._averages or averages
+        self._averages, self._is_tied = self._averages or averages, True
 
-    def _arrive(self, index: int) -> None:
-        if self.link is None:
+    def _arrive(self, index: int, *_gradients: Any) -> None:
+        if self.link is None or self.has_left:
             return
         if index in self._sent or (index in self._seen and self._averages is None):
             raise NotSupported(
@@ -127,10 +139,10 @@ class Backward:
         self.link.take(index, self._parameters[index].grad)
         self._sent.add(index)
 
-    def _end(self) -> None:
-        averages, self._averages = self._averages, None
+    def _end(self, averages: torch.Tensor) -> None:
+        self._averages, self._is_tied = None, True
         self._seen.clear()
-        if not averages:
+        if self.link is None or not (self._sent or averages):
             return
         for index in reversed(range(len(self._parameters))):
             if index not in self._sent:

@@ -31,7 +31,8 @@ from ._state import State
 from ._vector import Vector, real
 from ._watch import Watch
 
-_COMPRESSOR = "qinf:bits=3,round=near"
+# Adam amplifies small entries, such as those of rare words. With one norm for a whole tensor, they would be lost.
+_COMPRESSOR = "qinf:bits=3,round=near,bucket=512"
 _BUCKET = "256kB"
 _FOREIGN = OTHER_FILE + ": the compression errors of all nodes are lost. Save one file at each node to keep them"
 _ALONE = "node %d finds no node that has the state of the swarm, and keeps its own"
@@ -46,8 +47,6 @@ def describe(swarm: Swarm) -> Swarm:
     """Return the description of the node. The defaults of the library are for gossip, so they do not apply."""
     if lib.p2p_swarm_tolerated(swarm.handle) > 0:
         raise NotSupported(f"aggregator {swarm['aggregator']}: DataParallel trusts all nodes: use Optimizer")
-    if swarm["method"] == Swarm()["method"]:
-        swarm = swarm.with_defaults(compressor=_COMPRESSOR)
     chosen = swarm.with_defaults(method="sgd", topology="complete")
     if float(swarm["every"]) > 0:
         raise NotSupported(f"every {swarm['every']} s: DataParallel has no local steps: use p2popt.torch.Optimizer")
@@ -60,7 +59,7 @@ def describe(swarm: Swarm) -> Swarm:
     if not swarm["layer"]:
         swarm = swarm.with_defaults(part=_BUCKET)
     _register_method()
-    return swarm.replace(rank=swarm.rank, method="average", topology="complete", compressor=swarm["compressor"])
+    return swarm.with_defaults(compressor=_COMPRESSOR).replace(rank=swarm.rank, method="average", topology="complete")
 
 
 def _is_biased(swarm: Swarm) -> bool:
@@ -210,7 +209,8 @@ class Exchange:
         self._complete(used, norms)
         self._buffers.merge(note.payload for note in notes.values())
         self.steps += 1
-        self._watch.compare_norms(norms)
+        if used.any():  # A frozen critic has the equal gradients of its last round.
+            self._watch.compare_norms(norms)
         if self.agreed and self._watch.needs_repair(notes):
             self._history = _hash(self._history, self._rank)
         return used

@@ -1,4 +1,4 @@
-"""Compares the notes of the nodes, to find mistakes of the script."""
+"""Compares the notes of the nodes and samples of the weights, to find mistakes of the script."""
 
 import math
 
@@ -13,6 +13,24 @@ from ._vector import bytes_of
 
 _EVERY = 16  # steps between two samples
 _DRIFT = 0.1  # largest distance between two replicas, over the distance that they have moved
+_LONE = (
+    "the weights change although the nodes average no gradients, so the replicas drift apart: "
+    "call backward(), outside no_sync. The results of torch.autograd.grad are not averaged"
+)
+
+
+class LoneSteps:
+    """Finds a script that changes the weights within a long series of forward passes without a round."""
+
+    def __init__(self, state: State) -> None:
+        self._state, self._round, self._passes = state, 0, 0
+
+    def check(self, round: int) -> None:
+        self._passes, self._round = self._passes + 1 if round == self._round else 1, round
+        if self._passes == _EVERY:
+            self._sample = self._state.sample()
+        if self._passes == 2 * _EVERY and (self._sample - self._state.sample()).norm() > 0:
+            logger.warning(_LONE)
 
 
 class Watch:

@@ -19,6 +19,7 @@ from ._exchange import Exchange, describe
 from ._mistakes import check_buffers, check_model, check_no_outer_ddp, check_type
 from ._site import Site, leads
 from ._state import State
+from ._watch import LoneSteps
 
 
 def _eager(method: Callable[..., Any]) -> Callable[..., Any]:
@@ -54,7 +55,7 @@ class DataParallel(torch.nn.Module):
         module: the model, on one device, with equal shapes at all nodes. Its parameters that now require gradients are
             averaged. For several devices in a site, give a DistributedDataParallel. Its processes are then one node.
         swarm: the description, with the rank or the key of this node. Only process 0 of a site needs it. By default,
-            the graph is complete, the compressor is "qinf:bits=3,round=near", and the rounds have no limit.
+            the graph is complete, the compressor is "qinf:bits=3,round=near,bucket=512", and the rounds have no limit.
         buffers: "mean" averages the persistent buffers that a forward pass has changed, as those of batch
             normalisation. "local" leaves all buffers to each node.
 
@@ -77,8 +78,8 @@ class DataParallel(torch.nn.Module):
         self._trained = set(self._state.trained.values())
         if len(devices := {str(parameter.device) for parameter in self._trained}) != 1:
             raise InvalidArgument(f"the trained parameters are on {len(devices)} devices: expected one")
-        self._backward = Backward(self._state.trained)
-        self._averages, self._has_left = True, False
+        self._backward, self._lone_steps = Backward(self._state.trained), LoneSteps(self._state)
+        self._averages = True
         self._saved: dict[str, Any] = {}
         self.register_load_state_dict_post_hook(_accept_plain_state)
         if self._is_site:
@@ -135,7 +136,7 @@ class DataParallel(torch.nn.Module):
     def _before_forward(self) -> None:
         """The script has done its step, so the state can now go to a node that lacks it."""
         self._backward.before_forward()
-        if self._has_left:
+        if self._backward.has_left:
             return
         for name, parameter in self.module.named_parameters():
             if parameter.requires_grad and parameter not in self._trained and parameter.numel() > 0:
@@ -144,6 +145,7 @@ class DataParallel(torch.nn.Module):
                     "apart: call leave(), and wrap the module again"
                 )
         self._link().settle()
+        self._lone_steps.check(self.round)
 
     @_eager
     def _after_forward(self, outputs: Any) -> Any:
@@ -193,7 +195,7 @@ class DataParallel(torch.nn.Module):
 
     def leave(self) -> None:
         """Leave the swarm after the last step. Nodes with more data continue."""
-        link, self._has_left = self._backward.link, True
+        link, self._backward.has_left = self._backward.link, True
         if link is None:
             return
         try:
