@@ -120,7 +120,7 @@ check "a run that has done all its rounds writes the same files again" all_round
 
 # New sums would give another scaling and other weights.
 without_a_site() {
-    scaling=$(model columns) && describe --rounds 60 &&
+    scaling=$(model columns) && describe --rounds 60 --min-nodes 2 &&
         awk '/^    (signing-)?key:/ && ++seen[$1] == 3 { next } 1' swarm/swarm.yaml >edited && mv edited swarm/swarm.yaml &&
         sites 0 "0 1" && said 1/log "resumes from round 30" && is "$(model columns)" "$scaling" columns
 }

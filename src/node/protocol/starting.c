@@ -291,7 +291,7 @@ check_members(const p2pi_machine *self)
         if (!p2pi_is_removed(node, i) && !p2pi_handshake_is_done(self->handshake, i))
             return P2P_OK;
     return p2p_fail(P2P_EINVAL,
-                    "node %zu has no key, and a run cannot begin without it: delete its entry. "
+                    "node %zu has no key, and a run cannot begin without it: delete its entry, or set min-nodes. "
                     "A site can join later by p2popt invite --into",
                     node->layout->removed);
 }
