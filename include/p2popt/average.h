@@ -13,9 +13,6 @@
 extern "C" {
 #endif
 
-/** Trait of a method: x is the result of one round and no model, so its movement shows no divergence. */
-enum { P2P_METHOD_AVERAGES = 2048 };
-
 /**
  * The table of the method "average", for p2p_method_register. It minimises nothing, so it is not built in.
  *

@@ -71,13 +71,6 @@ P2P_API p2p_status p2p_problem_local(p2p_problem **out, const p2p_local_vt *tabl
 
 /* ---- for methods */
 
-/**
- * Trait of a method that solves only problems with local variables. Its iterate has the prices of the budgets, then the
- * shared entries. `personal` is the own x. `conclude` gives the residual of this node as its bound, and the optimality
- * checks combine these.
- */
-enum { P2P_METHOD_LOCAL = 4096 };
-
 /** Returns the table of a problem with local variables, else NULL. Its `width` and `share` are filled in. */
 P2P_API const p2p_local_vt *p2p_local_table(const p2p_problem *problem);
 

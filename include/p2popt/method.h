@@ -146,7 +146,15 @@ enum {
      * p2p_auto_factor to these options, as p2p_auto_step does. Built-in exact methods need no such flag.
      */
     P2P_METHOD_SEARCH = 1024,
-    P2P_METHOD_SUMS = 2048 /* needs only uncompressed all-reduces, and neither L nor mu, so it can be masked */
+    P2P_METHOD_SUMS = 2048, /* needs only uncompressed all-reduces, and neither L nor mu, so it can be masked */
+    /** x is the result of one round and no model, so its movement shows no divergence. */
+    P2P_METHOD_AVERAGES = 4096,
+    /**
+     * The method solves only problems with local variables. Its iterate has the prices of the budgets, then the
+     * shared entries. `personal` is the own x. `conclude` gives the residual of this node as its bound, and the optimality
+     * checks combine these.
+     */
+    P2P_METHOD_LOCAL = 8192
 };
 
 /** The result of a method that tests its iterate itself. It must be equal at all nodes. */

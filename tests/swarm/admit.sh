@@ -36,14 +36,14 @@ told() { wait_for 60 table "$1" "$2" || { "$P2POPT" status "node-$1"; cat "$1.er
 round() { "$P2POPT" status --json node-1 | "$BUILDDIR/json_value" round; }
 goes_on() { before=$(round) && wait_for 60 eval '[ "$(round)" -gt "$before" ]'; }
 
+# The first node that has met its neighbours ends. The others may then wait for it.
 incomplete() {
     keys s/node-0.cert s/node-1.cert s/node-2.cert ""
     for rank in 0 1 2; do node $rank s/node-$rank.cert_secret; done
-    for pid in $started; do
-        ends $pid 60
-        is "$status" 2 status || return 1
-    done
-    said 0.err "node 3 has no key, and a run cannot begin without it"
+    wait_for 60 grep -q "node 3 has no key, and a run cannot begin without it" 0.err 1.err 2.err
+    found=$?
+    { kill -9 $started; wait; } 2>/dev/null
+    [ $found = 0 ] && ! grep "the rounds begin" 0.err 1.err 2.err
 }
 check "a run does not begin with a node that has no key" incomplete
 
