@@ -10,6 +10,7 @@
 #include "launch/meeting_address.h"
 #include "launch/pmix_client.h"
 #include "swarm/card_text.h"
+#include "transport/endpoint.h"
 #include "transport/listener.h"
 
 #include <sodium.h>
@@ -57,6 +58,11 @@ make_card(start *self)
 
     if (st != P2P_OK || (st = p2p_identity_new(&launch->identity)) != P2P_OK)
         return st;
+    if (self->meeting.endpoint[0] != '\0' && launch->interface == NULL && p2pi_endpoint_is_local(endpoint) &&
+        !p2pi_endpoint_is_local(self->meeting.endpoint))
+        return p2p_fail(P2P_EIO,
+                        "this machine has no address in a network: connect it, or give the interface lo if all "
+                        "ranks run here");
     gethostname(host, sizeof host - 1);
     host[strcspn(host, ".")] = '\0';
     snprintf(name, sizeof name, "%.50s/%u", host, (unsigned)self->group.rank);

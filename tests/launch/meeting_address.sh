@@ -127,6 +127,12 @@ wrong_variables() {
 }
 check "incomplete variables and wrong options give one line" wrong_variables
 
+no_network() {
+    ! P2POPT_MEET=192.0.2.1:9 P2POPT_SECRET=$secret P2POPT_RANK=1 P2POPT_NODES=2 unshare -n p2popt node \
+        --problem quadratic --connect-timeout 1 2>err && said err "this machine has no address in a network"
+}
+unshare -n true 2>/dev/null && check "a rank without a network does not announce loopback" no_network
+
 quoted() { from_manual examples/launch/slurm.sbatch | diff "$SRCDIR/examples/launch/slurm.sbatch" -; }
 check "the manual has the example for Slurm" quoted
 plan
