@@ -43,7 +43,7 @@ p2pi_hello_add(p2pi_hello *self, const char *key, const char *format, ...)
 static uint64_t
 hash64(const void *bytes, size_t len)
 {
-    uint8_t hash[crypto_generichash_BYTES_MIN];
+    uint8_t hash[crypto_generichash_BYTES_MIN] = { 0 };
     p2pi_reader r = p2pi_reader_of(hash, sizeof hash);
 
     crypto_generichash(hash, sizeof hash, bytes, len, NULL, 0);
@@ -54,7 +54,7 @@ static uint64_t
 hash_names(const char *const *names, size_t count)
 {
     crypto_generichash_state state;
-    uint8_t hash[crypto_generichash_BYTES_MIN];
+    uint8_t hash[crypto_generichash_BYTES_MIN] = { 0 };
     p2pi_reader r = p2pi_reader_of(hash, sizeof hash);
 
     crypto_generichash_init(&state, NULL, 0, sizeof hash);

@@ -103,7 +103,7 @@ p2pi_model_transfer_borrow(p2pi_model_transfer *self, p2p_vec start)
 double
 p2pi_model_transfer_digest(const p2pi_model_transfer *self)
 {
-    uint8_t hash[crypto_generichash_BYTES_MIN];
+    uint8_t hash[crypto_generichash_BYTES_MIN] = { 0 };
     p2pi_reader r = p2pi_reader_of(hash, sizeof hash);
 
     crypto_generichash(hash, sizeof hash, self->own, model_bytes(self->node), NULL, 0);
