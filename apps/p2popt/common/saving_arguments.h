@@ -44,7 +44,7 @@ void saving_check(const command *self, const saving_arguments *arguments);
 /** Returns 1 if the run is asked to resume, and its folder has files. */
 int saving_resumes(const saving_arguments *arguments);
 
-/** Copy the arguments to the config of a node, which borrows the model. The errors are those of p2p_model_read. */
+/** Copy the arguments to the config of a node, which borrows the model. It fails like p2p_model_read. */
 p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config);
 void saving_clear(saving_arguments *arguments);
 

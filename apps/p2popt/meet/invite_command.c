@@ -188,7 +188,7 @@ dry_run(invite_request *p, p2p_swarm *swarm)
     return st == P2P_OK ? command_flush(&p->cmd) : command_failure(&p->cmd, st);
 }
 
-/* The keys that are given replace those of the earlier generation. */
+/* The keys that are given replace the keys of the earlier generation. */
 static p2p_status
 continue_settings(const invite_request *p, p2p_swarm **settings)
 {

@@ -10,7 +10,7 @@
  */
 void site_generation_begin(site_meeting *site);
 
-/** Read the key and the description of the folder into site->meeting. The errors are those of their readers. */
+/** Read the key and the description of the folder into site->meeting. It fails if one of them cannot be read. */
 p2p_status site_generation_read(site_meeting *site);
 
 /** The question `agree` of an old member. It also shows the new sites and the changed settings. */

@@ -1,4 +1,4 @@
-/* What p2popt invite and p2popt join have in common: their options, the meeting, and the node that runs after it. */
+/* p2popt invite and p2popt join share these options, the meeting, and the node that runs after it. */
 #ifndef SITE_MEETING_H
 #define SITE_MEETING_H
 

@@ -115,7 +115,7 @@ path_of(const char *text, const char *spec)
     return text[strcspn(text, ":/=")] == '=' && strchr(text, ':') != NULL ? strchr(text, ':') + 1 : text;
 }
 
-/* Keep the format and the options that the short form has chosen, and replace the path by that of a file. */
+/* Keep the format and the options that the short form has chosen, and replace only the path. */
 static p2p_status
 replace_path(p2p_text *spec, const char *file)
 {

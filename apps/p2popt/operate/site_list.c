@@ -16,7 +16,7 @@ copy_key(char key[41], const char *text)
     return 1;
 }
 
-/* The default name of a certificate is that of its file. */
+/* By default, a certificate has the name of its file. */
 static void
 take_name(listed_site *site, const char *name)
 {
