@@ -53,9 +53,11 @@ typedef struct {
 
 /** The budget. A member that is 0 has its default. */
 typedef struct {
-    size_t size;         /* sizeof(p2p_comparison_config) */
-    uint64_t seed;       /* number of the set of seeds, below 1e6. Different sets have no seed in common */
-    size_t candidates;   /* for each contestant with a grid, at most 100. Default: 8. 1: no tuning */
+    size_t size;   /* sizeof(p2p_comparison_config) */
+    uint64_t seed; /* number of the set of seeds, below 1e6. Different sets have no seed in common */
+    /* For each contestant with a grid, at most 100. 1: no tuning. Default: 8 times the largest number of grids of
+     * positive numbers that one contestant has, and at least 8. */
+    size_t candidates;
     size_t tuning_seeds; /* at most 100. Default: 2 */
     size_t seeds;        /* for measuring, 2 to 900. Default: 10 */
 } p2p_comparison_config;

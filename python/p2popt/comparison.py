@@ -235,7 +235,7 @@ def compare(
     methods: Mapping[str, Entry] | Iterable[Entry],
     measure: str | None = None,
     rounds: int = 1000,
-    candidates: int = 8,
+    candidates: int | None = None,
     tuning_seeds: int = 2,
     seeds: int = 10,
     seed: int = 1,
@@ -254,7 +254,8 @@ def compare(
             "cold:step={0.1|0.3},gossip={0.5}". The step size is tuned if the spec of the method has no grid.
         measure: "FIELD", "FIELD tail" or "FIELD when FIELD <= NUMBER". Default: the validation accuracy or loss if
             rows are held out; else "bits_per_node when gap <= 1e-6"; "gap" with minibatches; "value" without f*.
-        candidates: settings that each method tries. 1: no tuning.
+        candidates: settings that each method tries. 1: no tuning. Default: 8 per grid of the method with the
+            most grids of numbers.
         tuning_seeds, seeds: the numbers of seeds for tuning and for measuring.
         seed: the number of the set of seeds.
         settings: transport, byzantine and swarm keys for all methods, as for `solve`.
@@ -263,7 +264,9 @@ def compare(
         InvalidArgument, NotSupported: as for `solve`, or a grid or the measure is invalid. A divergence is a result.
         Exception: each exception of own code.
     """
-    budget = {"candidates": candidates, "tuning_seeds": tuning_seeds, "seeds": seeds}
+    budget = {"tuning_seeds": tuning_seeds, "seeds": seeds}
+    if candidates is not None:
+        budget["candidates"] = candidates
     for key, value in {**budget, "rounds": rounds, "seed": seed}.items():
         least = {"seed": 0, "seeds": 2}.get(key, 1)
         if not isinstance(value, numbers.Integral) or value < least:

@@ -9,7 +9,7 @@
 
 /* A set has SET_SIZE consecutive seeds. Tuning takes its seeds from the first TUNING_SEEDS_MOST. */
 enum { SETS = 1000000, SET_SIZE = 1000, TUNING_SEEDS_MOST = 100, SEEDS_MOST = SET_SIZE - TUNING_SEEDS_MOST };
-enum { CANDIDATES_MOST = 100 };
+enum { CANDIDATES_PER_GRID = 8, CANDIDATES_MOST = 100 };
 
 typedef struct {
     char *label, *text;
@@ -64,7 +64,7 @@ read_config(p2p_comparison_config *own, const p2p_comparison_config *given)
     if (given != NULL)
         st = p2pi_sized_read("p2p_comparison_config", given, P2PI_SIZE_WITH(p2p_comparison_config, seeds), own,
                              sizeof *own);
-    if (st != P2P_OK || (st = take_number(&own->candidates, "candidates", 8, 1, CANDIDATES_MOST)) != P2P_OK ||
+    if (st != P2P_OK || (st = take_number(&own->candidates, "candidates", 0, 0, CANDIDATES_MOST)) != P2P_OK ||
         (st = take_number(&own->tuning_seeds, "tuning_seeds", 2, 1, TUNING_SEEDS_MOST)) != P2P_OK)
         return st;
     if (own->seed >= SETS)
@@ -87,6 +87,22 @@ open_entry(entry *e, const p2p_contestant *contestant)
     return st == P2P_OK ? st : p2pi_fail_context(st, "%s", e->label);
 }
 
+/* The search changes one value at a time, so each grid of numbers needs its own candidates. */
+static size_t
+default_candidates(const p2p_comparison *self)
+{
+    size_t most = 1;
+
+    for (const entry *e = self->entries; e < self->entries + self->count; e++) {
+        size_t numeric = 0;
+
+        for (size_t g = 0; g < e->search.text.count; g++)
+            numeric += (size_t)e->search.text.grids[g].numeric;
+        most = numeric > most ? numeric : most;
+    }
+    return CANDIDATES_PER_GRID * most;
+}
+
 static p2p_status
 open_entries(p2p_comparison *self, const p2p_contestant *contestants, size_t count)
 {
@@ -94,7 +110,6 @@ open_entries(p2p_comparison *self, const p2p_contestant *contestants, size_t cou
 
     if (count == 0)
         return p2p_fail(P2P_EINVAL, "comparison: 0 contestants: expected at least 1");
-    self->budget = self->config.candidates;
     self->entries = calloc(count, sizeof *self->entries);
     self->standings = calloc(count, sizeof *self->standings);
     self->tuned = calloc(count, sizeof *self->tuned);
@@ -104,6 +119,9 @@ open_entries(p2p_comparison *self, const p2p_contestant *contestants, size_t cou
     self->count = count;
     for (size_t i = 0; i < count && st == P2P_OK; i++)
         st = open_entry(&self->entries[i], &contestants[i]);
+    if (self->config.candidates == 0)
+        self->config.candidates = default_candidates(self);
+    self->budget = self->config.candidates;
     return st;
 }
 

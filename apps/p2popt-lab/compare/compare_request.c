@@ -42,7 +42,7 @@ const command_option compare_options[] = {
     { "output", OPTION_OUTPUT, "DIR", "folder for the tables, the figures and result.json" },
     FORCE_OPTION,
     OPTION_GROUP("Tuning and seeds"),
-    { "candidates", OPTION_CANDIDATES, "N", "settings that each method tries; 1: no tuning [8]" },
+    { "candidates", OPTION_CANDIDATES, "N", "settings that each method tries; 1: no tuning [8 per grid]" },
     { "tuning-seeds", OPTION_TUNING_SEEDS, "N", "number of seeds for tuning [2]" },
     { "seeds", OPTION_SEEDS, "N", "number of other seeds for measuring [10]" },
     { "seed", OPTION_SEED, "N", "number of the set of seeds [1]" },

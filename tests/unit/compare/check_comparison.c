@@ -264,6 +264,17 @@ START_TEST(several_grids_are_tuned_in_turn)
 }
 END_TEST
 
+START_TEST(each_grid_of_numbers_raises_the_budget_of_all)
+{
+    const p2p_contestant both[] = { { "two", "{5} {0.2} {1|0}", 0 }, { "one", "{5} 0.2 0", 0 } };
+
+    ck_ok(play(both, 2, NULL, two_bowls));
+    ck_assert_uint_eq(p2p_comparison_standing(comparison, 0)->candidate_count, 16);
+    ck_assert_uint_gt(p2p_comparison_standing(comparison, 1)->candidate_count, 8);
+    ck_assert_double_lt(p2p_comparison_standing(comparison, 0)->score.median, 1.02);
+}
+END_TEST
+
 /* The step size, the largest stable one, the work, and the noise. A run has 1000 rounds. */
 static void
 cliff(p2p_trial *trial, const double *n)
@@ -458,6 +469,7 @@ main(void)
     tcase_add_test(tc, a_run_that_ends_early_loses_only_by_its_bound);
     tcase_add_test(tc, refusals_reveal_integers_and_limits);
     tcase_add_test(tc, several_grids_are_tuned_in_turn);
+    tcase_add_test(tc, each_grid_of_numbers_raises_the_budget_of_all);
     tcase_add_test(tc, the_search_finds_a_narrow_window);
     tcase_add_test(tc, measuring_has_its_own_seeds);
     tcase_add_test(tc, tables_escape_their_cells);
