@@ -1,5 +1,5 @@
 #!/bin/sh
-# The short form of the claims: a sample of them, or all if CLAIMS is "all".
+# The short form of the claims: a sample of them, or all if CLAIMS is "all". Then three also run in full.
 . "$SRCDIR/tests/swarm_lib.sh"
 
 claims=$SRCDIR/share/claims
@@ -25,7 +25,7 @@ silence() {
 }
 
 # The status 3 is expected of the silenced claims. Single checks look at the verdicts.
-all_run() { P2POPT_DATADIR=$PWD/chosen:$P2POPT_DATADIR "$P2POPT_LAB" claim --all --short >lines || [ $? = 3 ]; }
+all_run() { P2POPT_DATADIR=$PWD/chosen:$P2POPT_DATADIR "$P2POPT_LAB" claim --all --short --jobs 2 >lines || [ $? = 3 ]; }
 is_not() { grep -e "^$1 " lines && ! grep -qE -e "^$1 +$2" lines; }
 has_results() { said claims/table.md "| $1 |" && { ! command -v gnuplot || said "claims/$1.svg" '</svg>'; }; }
 
@@ -63,5 +63,13 @@ step_of() {
 }
 steps_are_fair() { "$P2POPT_LAB" claim --short cold >report; awk "BEGIN { exit !($(step_of cold) < 1.1 * $(step_of nids)) }"; }
 check "cold has no larger step size than nids" steps_are_fair
+
+# verdicts SEED: the verdicts of three claims with small margins
+verdicts() {
+    "$P2POPT_LAB" claim --seed "$1" --jobs 2 a2sgd gof scalecom >report &&
+        grep -E '^[a-z0-9]+: (reproduced|NOT reproduced|undecided)$' report >"verdicts$1"
+}
+seeds_agree() { verdicts 1 && verdicts 4 && [ "$(wc -l <verdicts1)" -eq 3 ] && diff verdicts1 verdicts4; }
+[ "${CLAIMS-}" != all ] || check "other seeds give the same verdicts" seeds_agree
 check "no temporary file is left" rmdir tmp
 plan
