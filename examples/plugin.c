@@ -3,7 +3,7 @@
  *
  *     cc -shared -fPIC -O2 -o plugin.so plugin.c $(pkg-config --cflags --libs p2popt)
  *     p2popt run --plugin plugin.so --nodes 4 --data sample:heart --topology star \
- *         --method my-ef21 --compressor block-max
+ *         --method my-ef21 --compressor my-block-max
  */
 #include <math.h>
 #include <p2popt.h>
@@ -146,7 +146,7 @@ decode(p2p_compressor_call *call, const uint8_t *buf, size_t len, p2p_vec y)
 static const p2p_option compressor_options[2] = { { "size", P2P_OPT_INT, "4", "1", "256", "entries of a block", 0 } };
 static const p2p_compressor_vt compressor = {
     .size = sizeof compressor,
-    .entry = { "block-max", "the largest entry of each block", "examples/plugin.c", compressor_options,
+    .entry = { "my-block-max", "the largest entry of each block", "examples/plugin.c", compressor_options,
                sizeof(int64_t) },
     .open = open_blocks,
     .encode = encode,

@@ -58,7 +58,7 @@ static const p2p_option near_options[] = { { "width", P2P_OPT_REAL, "1", "0", NU
                                            { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 } };
 static const p2p_aggregator_vt near_rule = {
     .size = sizeof near_rule,
-    .entry = { "near", "mean of the values near the median", "examples/rule.c", near_options, sizeof(near_param) },
+    .entry = { "my-near", "mean of the values near the median", "examples/rule.c", near_options, sizeof(near_param) },
     .least = 1,
     .breakdown = "1/2",
     .work_size = sizeof(double),
@@ -123,7 +123,7 @@ main(void)
     p2p_status st;
 
     if ((st = p2p_aggregator_register(&near_rule)) == P2P_OK && (st = measure_with("mean")) == P2P_OK)
-        st = measure_with("near:width=2");
+        st = measure_with("my-near:width=2");
     if (st != P2P_OK)
         fprintf(stderr, "rule: %s\n", p2p_last_error());
     return st == P2P_OK ? EXIT_SUCCESS : EXIT_FAILURE;

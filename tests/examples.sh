@@ -17,7 +17,7 @@ network() {
 }
 check "network.c trains a network that knows what others have measured" network
 rule() {
-    "$BUILDDIR/rule" >rule.out && said rule.out "near:width=2: 20.1429 12.0857" &&
+    "$BUILDDIR/rule" >rule.out && said rule.out "my-near:width=2: 20.1429 12.0857" &&
         awk '$1 == "mean:" { exit !($2 > 30 && $3 > 22) }' rule.out
 }
 check "rule.c keeps to what honest stations measure" rule

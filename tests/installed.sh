@@ -50,7 +50,7 @@ builds_with_cmake() {
 needs cmake "a project with CMake builds the installed examples, and one runs" builds_with_cmake
 builds_a_plugin() {
     flags=$(PKG_CONFIG_PATH=$(folder_of p2popt.pc) PKG_CONFIG_SYSROOT_DIR=$root pkg-config --cflags --libs p2popt) &&
-        cc -shared -fPIC -O2 -o plugin.so "$examples/plugin.c" $flags && "$P2POPT" list --plugin plugin.so block-max
+        cc -shared -fPIC -O2 -o plugin.so "$examples/plugin.c" $flags && "$P2POPT" list --plugin plugin.so my-block-max
 }
 needs pkg-config "one command builds the installed plug-in" builds_a_plugin
 finds() {

@@ -24,14 +24,14 @@ class Inputs:
 
 
 class Aggregator(Member):
-    """Base of own aggregators: `class Mine(own.Aggregator, name="mine")`. Their only state is the last result.
+    """Base of own aggregators: `class Rule(own.Aggregator, name="my-rule")`. Their only state is the last result.
 
     The attributes of the class are the options, with their defaults. The option f is the number of Byzantine vectors.
 
     `combine(self, vectors, inputs)` gets finite vectors of the shape (n, d) and the `Inputs`. It returns one vector.
 
     Args:
-        name: the name in specs. Without it, the class is only a base of other classes.
+        name: the name in specs. Begin it with "my-". Without a name, the class is only a base of other classes.
         breakdown: the rule needs more than f / breakdown vectors. With fewer, the library does not call it.
     """
 

@@ -14,7 +14,7 @@ _CONSTANTS = "omega", "delta", "bound"
 
 
 class Compressor(Member):
-    """Base of own compressors: `class Mine(own.Compressor, name="mine")`. They have no state.
+    """Base of own compressors: `class Sign(own.Compressor, name="my-sign")`. They have no state.
 
     The attributes of the class are the options and their defaults. A default such as "1%" gives a number of entries.
     self.dim and self.dtype describe the vectors, and self.nodes is the size of the swarm.
@@ -23,7 +23,7 @@ class Compressor(Member):
     Both get the same `Random`. The message of another node counts as invalid if `decode` raises an exception.
 
     Args:
-        name: the name in specs. Without it, the class is only a base of other classes.
+        name: the name in specs. Begin it with "my-". Without a name, the class is only a base of other classes.
     """
 
     family = "compressor"

@@ -31,7 +31,7 @@ class Common:
 
 
 class Method(Member):
-    """Base of own methods: `class Mine(own.Method, name="mine")`. Each node has one object.
+    """Base of own methods: `class Dgd(own.Method, name="my-dgd")`. Each node has one object.
 
     The attributes of the class are the options, with their defaults. `step = "auto"` is 1/L.
 
@@ -42,7 +42,7 @@ class Method(Member):
     `node` is a `Context`.
 
     Args:
-        name: the name in specs. Without it, the class is only a base of other classes.
+        name: the name in specs. Begin it with "my-". Without a name, the class is only a base of other classes.
         traits: "prox": it keeps x in the set of the problem. "games": it solves games. "push": it accepts directed
             graphs. "exact": its fixed point is the optimum, so the node warns of settings that prevent this.
     """

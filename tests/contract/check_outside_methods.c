@@ -225,8 +225,8 @@ on_report(void *user, const p2p_report *report)
 }
 
 static const example examples[] = {
-    { "mine", "ring", "qinf:bits=4", "sim", 0, 1e-9, 10 },
-    { "mine:step=0.5", "ring", "qinf:bits=4", "inproc", 0, 1e-9, 10 },
+    { "my-cold", "ring", "qinf:bits=4", "sim", 0, 1e-9, 10 },
+    { "my-cold:step=0.5", "ring", "qinf:bits=4", "inproc", 0, 1e-9, 10 },
     { "my-root:step=0.1", "star", "topk:k=8", "sim", 0, 1e-9, 24 },
     { "my-root:step=0.1", "complete", "topk:k=8", "sim", 0, 1e-9, 24 },
     { "my-reduce", "ring", "identity", "sim", 0, 1e-9, 0 },

@@ -22,15 +22,15 @@ fails() { # STATUS TEXT COMMAND...
 }
 digest() { sha256sum "$1" | cut -c 1-16; }
 heart="--nodes 4 --data sample:heart --topology star"
-own="$heart --method my-ef21 --compressor block-max"
+own="$heart --method my-ef21 --compressor my-block-max"
 
 check "the example builds" build plugin "$SRCDIR/examples/plugin.c"
 lists() {
-    p2popt list my-ef21 block-max my-medoid --plugin=plugin.so >out && said out "my-ef21" "contractive" "my-medoid" "size=int"
+    p2popt list my-ef21 my-block-max my-medoid --plugin=plugin.so >out && said out "my-ef21" "contractive" "my-medoid" "size=int"
 }
 check "list shows its members" lists
 compresses() {
-    p2popt compress --plugin plugin.so --compressor block-max:size=8 --dim 800 --draws 2 --seconds 0 --json >out &&
+    p2popt compress --plugin plugin.so --compressor my-block-max:size=8 --dim 800 --draws 2 --seconds 0 --json >out &&
         said out '"bytes_longest":500,' '"constants_kept":true'
 }
 check "compress measures its compressor" compresses
@@ -53,7 +53,7 @@ aggregates() {
 }
 check "its aggregator resists an attack" aggregates
 
-sweep() { p2popt sweep $heart --method my-ef21 --method ef21 --compressor block-max --rounds 20 --output methods.tsv "$@"; }
+sweep() { p2popt sweep $heart --method my-ef21 --method ef21 --compressor my-block-max --rounds 20 --output methods.tsv "$@"; }
 sweeps() {
     sweep --plugin plugin.so --jobs 2 && said methods.tsv "plugin=plugin.so@sha256:$(digest plugin.so)" &&
         is "$(grep -c 'ef21	rounds	20	0\.' methods.tsv)" 2 rows
@@ -66,7 +66,7 @@ variant moving 's/^#include <string.h>/&\n#include <utime.h>/; s/^    p2p_status
 rm methods.tsv
 check "sweep stops if the file changes" fails 1 "moving.so: the file has changed" sweep --plugin moving.so
 compares() {
-    p2popt-lab compare --plugin plugin.so $heart --rounds 20 --measure gap --method my-ef21 --compressor block-max \
+    p2popt-lab compare --plugin plugin.so $heart --rounds 20 --measure gap --method my-ef21 --compressor my-block-max \
         --method gd >out && said out "my-ef21" "plugin=plugin.so@sha256:$(digest plugin.so)"
 }
 check "compare passes it on, and records it" compares
@@ -84,7 +84,7 @@ from_the_manual() {
     for part in own-method:my_method plugins:my_plugin; do
         "$SRCDIR/tests/page-checks/extract-code" "$SRCDIR/man/p2popt-${part%:*}.7" "${part#*:}.c"
     done >mine.c && build mine mine.c &&
-        p2popt run --plugin mine.so --plugin plugin.so --plugin ./mine.so $heart --method mine --compressor block-max:size=2 \
+        p2popt run --plugin mine.so --plugin plugin.so --plugin ./mine.so $heart --method my-cold --compressor my-block-max:size=2 \
             --rounds 20 --transport sim --output two
 }
 check "the plug-in of the manual works with the compressor of another one" from_the_manual
@@ -123,7 +123,7 @@ meets() { # NAME OPTION-OF-THE-GUEST...
     tables=$SRCDIR/examples/hospitals name=$1
     shift
     p2popt invite "$tables/bonn/patients.csv" --label outcome --nodes 2 \
-        --plugin plugin.so --method my-ef21 --compressor block-max --topology star --rounds 5 --tolerance 0 --host 127.0.0.1 \
+        --plugin plugin.so --method my-ef21 --compressor my-block-max --topology star --rounds 5 --tolerance 0 --host 127.0.0.1 \
         --name inviter --yes --allow-unmasked --output $name-0 >$name.ticket 2>0.log </dev/null &
     started=$!
     wait_for 60 grep '^p2popt1' $name.ticket &&
@@ -152,7 +152,7 @@ from_text newer 'p2p_status p2p_future(void); P2P_PLUGIN(p2p_future, NULL);'
 check "a function that this library lacks" refused 1 "p2p_future" newer.so
 from_text idle 'static p2p_status load(void) { return P2P_OK; } P2P_PLUGIN(load, NULL);'
 check "a plug-in without members" refused 2 "nothing is registered" idle.so
-variant clash 's/"block-max"/"topk"/'
+variant clash 's/"my-block-max"/"topk"/'
 check "the name of a built-in member" refused 2 'plug-in clash.so: compressor table "topk": the name is taken' clash.so
 check "the name of another plug-in" fails 2 'plug-in changed.so: method table "my-ef21": the name is taken' \
     p2popt list --plugin plugin.so --plugin changed.so
@@ -171,7 +171,7 @@ claim() {
     shift
     p2popt-lab claim --short ./a.claim "$@"
 }
-check "a claim may use the plug-in of its user" claim "--method my-ef21 --compressor block-max" --plugin plugin.so
+check "a claim may use the plug-in of its user" claim "--method my-ef21 --compressor my-block-max" --plugin plugin.so
 for words in "--plugin $work/mark.so" "--plugin=$work/mark.so" "--plugi $work/mark.so"; do
     check "a claim file loads nothing by ${words%%/*}" harmless claim "$words"
 done
