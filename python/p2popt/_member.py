@@ -82,6 +82,14 @@ def _option_rows(cls: type) -> dict[str, dict[str, Any]]:
     return {key: _row(cls, key, values[key], slot) for slot, key in enumerate(keys)}
 
 
+def _refuse_init(cls: type) -> None:
+    if cls.__init__ is not object.__init__:
+        raise TypeError(
+            f"{cls.__name__} has __init__, perhaps from a base class or a decorator: expected none. "
+            "Options are attributes of the class, and a method makes its state in start"
+        )
+
+
 class Registration:
     """A name in the library, which keeps it until the process ends. A class that is defined again takes it over."""
 
@@ -128,7 +136,8 @@ class Registration:
 
     def instance(self, param: Any, dim: int) -> Any:
         """Return an object of the class, whose attributes are the parsed options. A share refers to dim."""
-        member = object.__new__(self.cls)
+        _refuse_init(self.cls)  # a decorator such as dataclass adds it after the registration
+        member = self.cls()
         for key, row in self._rows.items():
             value = ffi.cast(_C_TYPES[row["type"]], ffi.cast("char *", param) + row["offset"])[0]
             if row["type"] == lib.P2P_OPT_COUNT:
@@ -163,10 +172,7 @@ class Member:
             raise TypeError(
                 f"{cls.__name__} has no function {missing[0]}: a {cls.family} needs {' and '.join(needed)}"
             )
-        if cls.__init__ is not object.__init__:
-            raise TypeError(
-                f"{cls.__name__} has __init__, which is never called: options are attributes of the class"
-            )
+        _refuse_init(cls)
         cls.spec = name
         known = _registrations.get((cls.family, name))
         if known is None:

@@ -87,7 +87,7 @@ def _random_of(call: Any) -> Random:
 
 @functools.lru_cache(64)
 def _codec_of(cls: type, attributes: tuple) -> _Codec:
-    compressor = object.__new__(cls)
+    compressor = cls()
     vars(compressor).update(attributes)
     return _Codec(compressor)
 

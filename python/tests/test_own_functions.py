@@ -1,11 +1,12 @@
 """Compressors and aggregators in Python."""
 
+import dataclasses
 import traceback
 
 import numpy as np
 import pytest
 from processes import local_swarm, run
-from test_own_method import CHURN, GAINS, assert_equal_runs, program, solve
+from test_own_method import CHURN, GAINS, assert_equal_runs, program, redefine, solve
 
 import p2popt
 from p2popt import own
@@ -205,3 +206,21 @@ def test_an_exception_of_an_aggregator_ends_the_run(method):
 def test_a_mistake_in_an_aggregator_is_explained(combine, message):
     with pytest.raises(Exception, match=message):
         p2popt.aggregate(np.ones((3, 2)), aggregator(combine).spec)
+
+
+async def idle(self, node):
+    pass
+
+
+@pytest.mark.parametrize(
+    "define, method, settings",
+    [
+        (lambda: redefine(idle), "py-short", {}),
+        (compressor, "choco", {"compressor": "py-short"}),
+        (lambda: aggregator(TrimmedMean.combine), "gd", {"aggregator": "py-short", "topology": "star"}),
+    ],
+)
+def test_the_init_of_a_decorator_is_refused(define, method, settings):
+    dataclasses.dataclass(define())
+    with pytest.raises(TypeError, match="Short has __init__"):
+        solve(method, **settings)

@@ -288,7 +288,7 @@ def test_a_spec_sets_options_of_each_type():
         ({"history": []}, dict(name="new"), "Wrong.history has the type list"),
         ({"beta": own.Option(2.0, "[0, 1)")}, dict(name="new"), "beta"),
         ({"round": lambda self, node: None}, dict(name="new"), "async def round"),
-        ({"__init__": lambda self: None}, dict(name="new"), "__init__, which is never called"),
+        ({"__init__": lambda self: None}, dict(name="new"), "Wrong has __init__"),
     ],
 )
 def test_a_wrong_class_is_refused(attributes, keywords, message):
