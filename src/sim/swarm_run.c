@@ -231,6 +231,29 @@ take_links(p2p_sim_links *out, const p2p_sim_links *given)
     return P2P_OK;
 }
 
+/* All nodes get the same config, so these members would have no effect. */
+static p2p_status
+refuse_members_of_one_node(const p2p_node_config *config)
+{
+    const struct {
+        const char *name;
+        int is_set;
+    } members[] = {
+        { "own", config->own != NULL },         { "background", config->background != 0 },
+        { "rank", config->rank != 0 },          { "identity", config->identity != NULL },
+        { "problem", config->problem != NULL }, { "validation", config->validation != NULL },
+        { "listen", config->listen != NULL },   { "listen_fd", config->listen_fd != 0 },
+        { "on_ask", config->on_ask != NULL },   { "on_round", config->on_round != NULL },
+        { "record", config->record != NULL },
+    };
+
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+        if (members[i].is_set)
+            return p2p_fail(P2P_ENOTSUP, "p2p_swarm_run: config.%s is for one node: leave it 0, or use p2p_node_new",
+                            members[i].name);
+    return P2P_OK;
+}
+
 p2p_status
 p2p_swarm_run(const p2p_node_config *given, const char *transport, const p2p_sim_links *links,
               p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out), volatile int *stop)
@@ -242,13 +265,8 @@ p2p_swarm_run(const p2p_node_config *given, const char *transport, const p2p_sim
 
     if (transport == NULL)
         return p2pi_fail_null(__func__);
-    if ((st = p2pi_config_take(&config, given)) != P2P_OK)
-        return st;
-    if (config.own != NULL || config.background)
-        return p2p_fail(P2P_ENOTSUP, "%s: config.own and config.background need p2p_node_new", __func__);
-    config.on_round = NULL;
-    config.validation = NULL;
-    if ((st = parse_transport(transport, &name, &parsed)) != P2P_OK ||
+    if ((st = p2pi_config_take(&config, given)) != P2P_OK || (st = refuse_members_of_one_node(&config)) != P2P_OK ||
+        (st = parse_transport(transport, &name, &parsed)) != P2P_OK ||
         (links != NULL && (st = take_links(&parsed, links)) != P2P_OK))
         return st;
     if (strcmp(name, "sim") == 0)

@@ -269,6 +269,56 @@ START_TEST(a_missing_problem_gets_a_message)
 }
 END_TEST
 
+static char *
+no_reply(void *user)
+{
+    (void)user;
+    return NULL;
+}
+
+START_TEST(a_whole_swarm_refuses_the_members_of_one_node)
+{
+    const p2p_identity identity = { 0 };
+    p2p_problem *problem;
+
+    ck_ok(problem_of(NULL, 0, &problem));
+    struct {
+        const char *message;
+        p2p_node_config config;
+    } cases[] = {
+        { "config.record ", { .record = "record.jsonl" } },
+        { "config.rank ", { .rank = 1 } },
+        { "config.identity ", { .identity = &identity } },
+        { "config.problem ", { .problem = problem } },
+        { "config.validation ", { .validation = problem } },
+        { "config.listen ", { .listen = "tcp://127.0.0.1:5600" } },
+        { "config.listen_fd ", { .listen_fd = 99 } },
+        { "config.on_ask ", { .on_ask = no_reply } },
+        { "config.on_round ", { .on_round = enter_again } },
+        { "config.background ", { .background = 1 } },
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        p2p_node_config *config = &cases[i].config;
+
+        config->size = sizeof *config;
+        config->swarm = swarm;
+        ck_fails(p2p_swarm_run(config, _i ? "sim" : "inproc", NULL, problem_of, NULL), P2P_ENOTSUP, cases[i].message);
+    }
+    p2p_problem_destroy(&problem);
+}
+END_TEST
+
+START_TEST(a_simulator_refuses_a_record)
+{
+    p2p_simulator *simulator;
+
+    ck_ok(p2p_simulator_new(&simulator, NODES, 0, 0));
+    p->config.record = "record.jsonl";
+    ck_fails(p2p_simulator_node(simulator, &p->node, &p->config), P2P_ENOTSUP, "config.record ");
+    p2p_simulator_destroy(&simulator);
+}
+END_TEST
+
 START_TEST(a_size_that_overflows_is_refused)
 {
     const p2p_layer huge = { "x", _i ? SIZE_MAX : SIZE_MAX / 4 + 5, 1, 0, 0 };
@@ -299,6 +349,8 @@ misuse_suite(void)
     tcase_add_test(tc, results_are_cut_to_the_size_of_the_program);
     tcase_add_test(tc, simulated_links_are_checked_up_to_their_size);
     tcase_add_loop_test(tc, a_missing_problem_gets_a_message, 0, 2);
+    tcase_add_loop_test(tc, a_whole_swarm_refuses_the_members_of_one_node, 0, 2);
+    tcase_add_test(tc, a_simulator_refuses_a_record);
     tcase_add_loop_test(tc, a_size_that_overflows_is_refused, 0, 2);
     suite_add_tcase(suite, tc);
     tcase_set_tags(models, "all-parts");
