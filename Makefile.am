@@ -115,6 +115,7 @@ include bench/local.mk
 include tests/local.mk
 include tests/unit/local.mk
 include tests/abi/local.mk
+include tests/compatibility/local.mk
 include tests/contract/local.mk
 include tests/golden/local.mk
 include tests/cli/local.mk

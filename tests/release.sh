@@ -14,6 +14,7 @@ has conda/recipe.yaml "version: $version"
 has debian/changelog "p2popt ($version)"
 has CITATION.cff "version: $version"
 has NEWS "p2popt $version ($date)"
+check "make record-release has recorded $version" test -d "$SRCDIR/tests/compatibility/releases/$version"
 
 has src/wire/header.h "P2PI_PROTOCOL = $number "
 has debian/control "Package: libp2popt$number"

@@ -44,6 +44,25 @@ START_TEST(a_ticket_survives_a_mail_program)
 }
 END_TEST
 
+/* Release 0.1.0 has made these texts. A guest of a later release must read the ticket, and derive the same values. */
+START_TEST(a_ticket_its_token_and_the_pair_code_are_fixed)
+{
+    static const char ticket[] = "p2popt1amanesllabkpzore5ezetfutc35wc7ehfoymdup7csaaij6fstf7vty3yllfembrgiztinjwg"
+                                 "44dsylcmnsgkztwobzs4zlymfwxa3dfhi2dim2i2p7ii";
+    char text[P2PI_TICKET_TEXT];
+    uint8_t token[32];
+    p2pi_ticket read;
+
+    p2pi_ticket_format(&example, text);
+    ck_assert_str_eq(text, ticket);
+    ck_ok(p2pi_ticket_parse(&read, ticket));
+    p2pi_ticket_token(read.secret, token);
+    p2pi_base32_encode(text, token, sizeof token);
+    ck_assert_str_eq(text, "mllpa32v4im5wxgolz6eaje6lubvusiusql2f4hu45ycen2g4xna");
+    ck_assert_str_eq(p2pi_pair_code(read.key, OTHER_KEY, read.secret).s, "dosr-5slp-4xy4-lbot");
+}
+END_TEST
+
 START_TEST(each_changed_or_missing_character_is_found)
 {
     char text[P2PI_TICKET_TEXT], altered[P2PI_TICKET_TEXT];
@@ -149,6 +168,7 @@ ticket_suite(void)
 
     tcase_add_test(tc, base32_is_that_of_the_rfc);
     tcase_add_test(tc, a_ticket_survives_a_mail_program);
+    tcase_add_test(tc, a_ticket_its_token_and_the_pair_code_are_fixed);
     tcase_add_test(tc, each_changed_or_missing_character_is_found);
     tcase_add_loop_test(tc, a_ticket_cannot_lead_to_another_kind_of_address, 0, 5);
     tcase_add_loop_test(tc, wrong_cards_are_refused, 0, sizeof wrong_cards / sizeof *wrong_cards);

@@ -1,0 +1,14 @@
+# Files and handshakes of the releases.
+dist_check_SCRIPTS += %D%/compatibility.sh
+TESTS += %D%/compatibility.sh
+EXTRA_DIST += %D%/releases
+
+check_PROGRAMS += recorded_swarm
+recorded_swarm_SOURCES = %D%/recorded_swarm.c
+recorded_swarm_LDADD = libcore.la
+recorded_swarm_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2p_random_normal,--wrap=p2pi_hello_compare
+%D%/compatibility.log: recorded_swarm$(EXEEXT)
+
+.PHONY: record-release
+record-release: $(bin_PROGRAMS) recorded_swarm$(EXEEXT)
+	$(AM_TESTS_ENVIRONMENT) $(SHELL) $(top_srcdir)/%D%/compatibility.sh --record $(PACKAGE_VERSION)
