@@ -254,7 +254,7 @@ typedef struct {
     const char *byzantine;    /* attack for a test, see p2p_byzantine_nodes; NULL: none */
     p2p_ask_fn *on_ask;       /* NULL: the node does not reply */
     int values;               /* reports have a value, which takes a pass over the node's data each */
-    p2p_round_fn *on_round;   /* not used by p2p_swarm_run */
+    p2p_round_fn *on_round;   /* refused by p2p_swarm_run */
     const p2p_filter *filter; /* sees and changes the vectors that the node sends; copied. NULL: none */
     size_t threads;          /* that encode and mix the parts of a vector. 0: swarm key `threads`. With a filter: 1 */
     const p2p_own_loop *own; /* instead of `problem`: the program computes the gradients itself */
@@ -264,7 +264,7 @@ typedef struct {
      */
     int background;
     p2p_health_fn *on_health; /* also used by p2p_swarm_run */
-    p2p_problem *validation;  /* held-out samples for reports with `values`; borrowed. Not used by p2p_swarm_run */
+    p2p_problem *validation;  /* held-out samples for reports with `values`; borrowed. Refused by p2p_swarm_run */
 
     /* The next four members protect the own table of a site (shard=own). See privacy.h and p2popt-privacy(7). */
     const char *limits; /* such as "rows=50,sites=4", or "none"; NULL: the defaults */
@@ -563,9 +563,9 @@ typedef struct {
 /**
  * Run a whole swarm in this process. With "inproc", callbacks run on threads of the library, and must not throw.
  *
- * @param config     rank, identity, listen, listen_fd and problem are not used; callbacks come from one thread at a
- *                   time. The last report of each node (end is not P2P_END_NONE) has its solution. If the run ends
- *                   before the first round, there are no reports.
+ * @param config     rank, identity, problem, validation, listen, listen_fd, on_ask, on_round, own, background and
+ *                   record must be 0 (P2P_ENOTSUP). Callbacks come from one thread at a time. The last report of each
+ *                   node (end is not P2P_END_NONE) has its solution. A run that ends before round 1 has no reports.
  * @param transport  "sim" or "sim:latency=1ms,bandwidth=1Gbps,compute=10ms" (one thread, virtual clock: same
  *                   description, same events, same reports), or "inproc" (a thread a node).
  * @param links      of "sim"; NULL: those of the spec.
