@@ -2,12 +2,14 @@
 #include "config.h"
 
 #include "runner.h"
+#include "transport/zmq/zmq_call.h"
 #include "transport/zmq/zmq_link.h"
 #include "transport/zmq/zmq_packet.h"
 
 #include <arpa/inet.h>
 #include <linux/filter.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -795,6 +797,67 @@ START_TEST(an_address_in_use_is_reported)
 }
 END_TEST
 
+/* ---- a call of a program that is not a node */
+
+static int gate[2]; /* the test has the first end, and the caller the second */
+
+/* The wait has a limit, because the caller may hold a lock that its I/O thread needs. */
+static void
+wait_at_gate(int number)
+{
+    (void)number;
+    if (write(gate[1], "", 1) == 1)
+        poll(&(struct pollfd){ .fd = gate[1], .events = POLLIN }, 1, 10000);
+}
+
+/* Returns the reply, or NULL. */
+static void *
+call_a(void *unused)
+{
+    uint8_t *reply;
+    size_t len;
+
+    (void)unused;
+    p2pi_zmq_call(&(p2pi_way){ .endpoint = a.endpoint, .direct = 1 }, NULL, NULL, (const uint8_t *)"stop", 4, 10,
+                  &reply, &len);
+    return reply;
+}
+
+/* A signal holds up the caller until its I/O thread has noticed the end of the connection, and connects again. */
+START_TEST(a_busy_caller_gets_the_reply_of_a_node_that_ends)
+{
+    void *context = zmq_ctx_new(), *router = zmq_socket(context, ZMQ_ROUTER), *reply;
+    pthread_t caller;
+    char id[256], byte;
+    int fd, len;
+
+    listen_on(&a);
+    fd = dup(a.fd);
+    ck_assert(zmq_setsockopt(router, ZMQ_USE_FD, &fd, sizeof fd) == 0 && zmq_bind(router, a.endpoint) == 0);
+    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, gate), 0);
+    ck_assert_int_eq(sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = wait_at_gate }, NULL), 0);
+    ck_assert_int_eq(pthread_create(&caller, NULL, call_a, NULL), 0);
+    /* The second request shows that the caller has found its queue empty. It then looks at events before messages. */
+    for (int i = 0; i < 2; i++) {
+        len = zmq_recv(router, id, sizeof id, 0);
+        ck_assert(len > 0 && zmq_recv(router, &byte, 1, 0) == 4);
+    }
+
+    ck_assert(pthread_kill(caller, SIGUSR1) == 0 && read(gate[0], &byte, 1) == 1);
+    ck_assert(zmq_send(router, id, (size_t)len, ZMQ_SNDMORE) == len && zmq_send(router, "done", 4, 0) == 4);
+    zmq_close(router);
+    zmq_ctx_term(context);
+    poll(&(struct pollfd){ .fd = a.fd, .events = POLLIN }, 1, 10000);
+    ck_assert(write(gate[0], "", 1) == 1 && pthread_join(caller, &reply) == 0);
+
+    ck_assert_pstr_eq(reply, "done");
+    free(reply);
+    close(gate[0]);
+    close(gate[1]);
+    close(a.fd);
+}
+END_TEST
+
 Suite *
 zmq_link_suite(void)
 {
@@ -837,6 +900,7 @@ zmq_link_suite(void)
     tcase_set_tags(tc, "native");
     tcase_set_timeout(tc, 60);
     tcase_add_test(tc, signals_lose_nothing);
+    tcase_add_test(tc, a_busy_caller_gets_the_reply_of_a_node_that_ends);
     suite_add_tcase(suite, tc);
     return suite;
 }
