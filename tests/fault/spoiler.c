@@ -3,6 +3,7 @@
 #include "wire/header.h"
 #include "wire/signed_digest.h"
 
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -147,6 +148,14 @@ forwards_digests(const struct recording *r, const p2pi_header *h)
            records->rank != h->sender;
 }
 
+/* The tape is longer than the queue of the link, so the sender waits for space. The receiver may have ended. */
+static void
+send_blocking(spoiler *self, size_t neighbour, p2pi_packet *packet)
+{
+    for (int ms = 0; ms < 1000 && !self->inner->vt->send(self->inner, neighbour, packet); ms++)
+        poll(NULL, 0, 1);
+}
+
 /* The tape runs backwards, so the messages of this session come before the hello of the earlier one. */
 static void
 play_back(spoiler *self, size_t neighbour, const p2pi_header *now)
@@ -163,7 +172,10 @@ play_back(spoiler *self, size_t neighbour, const p2pi_header *now)
         packet = copy(&self->base, &(p2pi_packet){ r->bytes, r->len });
         h.session = now->round == self->from ? h.session : now->session;
         p2pi_header_write(&h, packet->bytes);
-        self->inner->vt->send(self->inner, neighbour, packet);
+        if (now->round == self->from)
+            send_blocking(self, neighbour, packet);
+        else
+            self->inner->vt->send(self->inner, neighbour, packet);
         release_packet(&self->base, packet);
     }
 }
