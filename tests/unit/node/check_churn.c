@@ -169,22 +169,32 @@ START_TEST(nodes_that_repeat_the_hub_agree_again)
 }
 END_TEST
 
-/* Each node has its own momentum, and the method is not exact. The faults of this seed spare the root of the star. */
+/*
+ * Each node has its own momentum, and the method is not exact. Its error oscillates by a factor of three even without
+ * faults, so the test compares means over several last rounds. The faults of this seed spare the root of the star.
+ */
 START_TEST(demo_has_one_model_after_failures)
 {
     static const p2p_sim_links quiet = { .compute = 0.001 },
                                rough = { .compute = 0.001, .churn = 2, .churn_every = 0.05, .churn_for = 0.2 };
-    p2p_swarm *s = swarm_of(8, KEYS("method=demo:k=50%", "compressor=auto", "seed=5", "rounds=1000",
-                                    "round-timeout=0.05", _i == 0 ? "topology=star" : "topology=complete"));
+    static const char *const ends[] = { "rounds=920", "rounds=960", "rounds=1000", "rounds=1040", "rounds=1080" };
+    enum { ENDS = sizeof ends / sizeof *ends };
+    double error = 0, usual = 0;
 
-    ck_ok(simulate(s, &rough, &out));
-    ck_ok(simulate(s, &quiet, &undisturbed));
-    ck_log(&out, "is back from round");
-    expect_all(&out);
-    ck_with_log(&out, spread_of(&out, 8) == 0, "%g apart", spread_of(&out, 8));
-    ck_with_log(&out, worst(&out) < 2 * worst(&undisturbed), "%g from the optimum, without faults %g", worst(&out),
-                worst(&undisturbed));
-    p2p_swarm_destroy(&s);
+    for (size_t k = 0; k < ENDS; k++) {
+        p2p_swarm *s = swarm_of(8, KEYS("method=demo:k=50%", "compressor=auto", "seed=5", ends[k],
+                                        "round-timeout=0.05", _i == 0 ? "topology=star" : "topology=complete"));
+
+        ck_ok(simulate(s, &rough, &out));
+        ck_ok(simulate(s, &quiet, &undisturbed));
+        ck_log(&out, "is back from round");
+        expect_all(&out);
+        ck_with_log(&out, spread_of(&out, 8) == 0, "%g apart", spread_of(&out, 8));
+        error += worst(&out) / ENDS;
+        usual += worst(&undisturbed) / ENDS;
+        p2p_swarm_destroy(&s);
+    }
+    ck_with_log(&out, error < 1.5 * usual, "%g from the optimum, without faults %g", error, usual);
 }
 END_TEST
 
