@@ -9,10 +9,12 @@
 typedef struct {
     int received; /* since the last tick */
     double received_at;
-    int down;       /* the connection is lost */
-    double down_at; /* since this time */
-    double overrun; /* timeout that the neighbour has exceeded; 0: none */
-    unsigned depth; /* in its last heartbeat */
+    int down;              /* the connection is lost */
+    double down_at;        /* since this time */
+    int unreachable;       /* a send has failed */
+    double unreachable_at; /* for the first time */
+    double overrun;        /* timeout that the neighbour has exceeded; 0: none */
+    unsigned depth;        /* in its last heartbeat */
     p2pi_deadline deadline;
 } timer;
 
@@ -37,8 +39,14 @@ p2pi_failure_detector_note(p2pi_failure_detector *self, size_t i, p2pi_sign sign
     timer *t = &self->of[i];
 
     t->received |= sign == P2PI_SIGN_MESSAGE;
-    if (sign == P2PI_SIGN_EXPECTED || sign == P2PI_SIGN_REJOINED)
+    if (sign == P2PI_SIGN_EXPECTED || sign == P2PI_SIGN_REJOINED) {
         t->received_at = self->node->now;
+        t->unreachable = 0;
+    }
+    if (sign == P2PI_SIGN_UNREACHABLE && !t->unreachable) {
+        t->unreachable = 1;
+        t->unreachable_at = self->node->now;
+    }
     if (sign == P2PI_SIGN_REJOINED && t->overrun > 0)
         p2pi_deadline_returned(&t->deadline, t->overrun);
     if (sign == P2PI_SIGN_REJOINED || sign == P2PI_SIGN_STARTED)
@@ -103,7 +111,10 @@ p2pi_failure_detector_confirmed(const p2pi_failure_detector *self)
                                       : fmax(node->values->round_timeout, node->values->round_timeout_most);
 }
 
-/* Messages that were sent before a connection was lost may still be unread, so the loss counts after a delay. */
+/*
+ * A lost connection and a failed send count after a delay. The last messages of the neighbour travel on another
+ * connection and may still be unread. One of them may be its bye.
+ */
 int
 p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double since)
 {
@@ -115,9 +126,11 @@ p2pi_failure_detector_expired(p2pi_failure_detector *self, size_t i, double sinc
         t->overrun = p2pi_failure_detector_seconds(self, i);
         return p2pi_because(1, "silent for %s", p2p_quantity_format(P2P_TIME, t->overrun).s);
     }
-    return t->down && now - t->down_at > delay && now - t->received_at > delay
-               ? p2pi_because(1, "the connection is lost")
-               : 0;
+    if (t->down && now - t->down_at > delay && now - t->received_at > delay)
+        return p2pi_because(1, "the connection is lost");
+    if (t->unreachable && now - t->unreachable_at > delay && p2pi_takes_part(self->node, i))
+        return p2pi_because(1, "it takes no messages");
+    return 0;
 }
 
 static size_t

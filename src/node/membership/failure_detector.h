@@ -1,4 +1,4 @@
-/* Failure detector: finds the neighbours that are silent for too long, or whose connection is lost. */
+/* Failure detector: finds the neighbours that are silent for too long, or that this node cannot reach. */
 #ifndef P2PI_FAILURE_DETECTOR_H
 #define P2PI_FAILURE_DETECTOR_H
 
@@ -9,10 +9,11 @@ typedef struct p2pi_failure_detector p2pi_failure_detector;
 p2pi_failure_detector *p2pi_failure_detector_new(const p2pi_node_state *node);
 
 typedef enum {
-    P2PI_SIGN_MESSAGE,  /* a message has arrived; the next tick counts as its time */
-    P2PI_SIGN_EXPECTED, /* silence counts from now on */
-    P2PI_SIGN_REJOINED, /* as EXPECTED, and a timeout that the neighbour has exceeded is doubled */
-    P2PI_SIGN_STARTED,  /* the neighbour has a new session */
+    P2PI_SIGN_MESSAGE,     /* a message has arrived; the next tick counts as its time */
+    P2PI_SIGN_EXPECTED,    /* silence counts from now on */
+    P2PI_SIGN_REJOINED,    /* as EXPECTED, and a timeout that the neighbour has exceeded is doubled */
+    P2PI_SIGN_STARTED,     /* the neighbour has a new session */
+    P2PI_SIGN_UNREACHABLE, /* a send has failed; this holds until the edge is restored */
     P2PI_SIGN_CONNECTED,
     P2PI_SIGN_DISCONNECTED
 } p2pi_sign;

@@ -89,6 +89,13 @@ p2pi_members_explain(p2pi_members *self, size_t i, const char *why)
     snprintf(self->edges[i].why, P2PI_WHY, "%.*s", P2PI_WHY - 1, why);
 }
 
+void
+p2pi_members_explain_failure(p2pi_members *self, size_t i, const char *why)
+{
+    if (!self->edges[i].leaving)
+        p2pi_members_explain(self, i, why);
+}
+
 static void
 send_dropped(p2pi_members *self, size_t i)
 {
@@ -103,7 +110,7 @@ p2pi_members_drop(p2pi_members *self, size_t i, int notify, const char *why)
     /* A node that joins may need several attempts for an edge to a healthy neighbour. */
     const int cancelled = self->edges[i].standing == P2PI_AWAITED && !notify && !departed && !self->of[i].missed;
 
-    p2pi_members_explain(self, i, why);
+    p2pi_members_explain_failure(self, i, why);
     self->edges[i].restore = P2PI_NEVER;
     if (!p2pi_takes_part(node, i))
         return 0;
@@ -311,7 +318,7 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
     else
         p2pi_members_explain(self, i, bye->end == P2P_END_LEFT ? "it has left" : "it has ended");
     if (self->edges[i].standing == P2PI_ABSENT)
-        self->edges[i].standing = P2PI_DEPARTED;
+        p2pi_members_set(self, i, P2PI_DEPARTED);
     for (size_t k = 0; k < self->node->near.degree; k++)
         count += (size_t)confirms(self, k, &self->of[i].bye);
     return count > p2pi_doubted(self->node);

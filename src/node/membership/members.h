@@ -25,6 +25,8 @@ uint32_t p2pi_members_next_restore(const p2pi_members *self);
 void p2pi_members_set(p2pi_members *self, size_t i, p2pi_standing standing);
 /** Set the reason why an edge is down. */
 void p2pi_members_explain(p2pi_members *self, size_t i, const char *why);
+/** Do this unless the neighbour has sent a bye, which explains all later failures of the edge. */
+void p2pi_members_explain_failure(p2pi_members *self, size_t i, const char *why);
 /** Make the edge live, and log it. The log says "is back" only if it has reported an absence. */
 void p2pi_members_restore(p2pi_members *self, size_t i);
 /** Take an edge down, and send a notice to the neighbour if `notify` is set. Returns 0 if it was down already. */

@@ -132,9 +132,9 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
 static void
 replace(p2pi_machine *self, size_t i)
 {
+    p2pi_members_greeted(self->members, i, 1);
     p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "it has a new key in the swarm description"));
     p2pi_members_set(self->members, i, P2PI_ABSENT);
-    p2pi_members_greeted(self->members, i, 1);
     p2pi_quarantine_pardon(self->quarantine, i);
 }
 
@@ -152,8 +152,8 @@ changed(void *user, size_t i, p2pi_link_event event)
     else if (event == P2PI_LINK_REFUSED)
         p2pi_starting_refused(self, i, 0, "its swarm description does not have this node's key");
     else if (event == P2PI_LINK_NO_HANDSHAKE)
-        p2pi_members_explain(self->members, i,
-                             "its endpoint accepts connections, but they end before the handshake is complete");
+        p2pi_members_explain_failure(
+            self->members, i, "its endpoint accepts connections, but they end before the handshake is complete");
     else if (event == P2PI_LINK_REMOVED)
         p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "its key was removed from the swarm description"));
     else
@@ -183,7 +183,7 @@ hindered(void *user, size_t i, const char *why)
         is_known = is_known || strncmp(self->node.edges[k].why, why, P2PI_WHY - 1) == 0;
     if (!is_known)
         p2pi_node_log(&self->node, 1, "%s; the node tries again", why);
-    p2pi_members_explain(self->members, i, why);
+    p2pi_members_explain_failure(self->members, i, why);
 }
 
 p2pi_link_client

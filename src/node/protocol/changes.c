@@ -77,7 +77,7 @@ expel(p2pi_machine *self, size_t i)
     snprintf(why, sizeof why, "it is quarantined: %s", p2p_last_error());
     p2pi_quarantine_expel(self->quarantine, i);
     drop(self, i, 1, why);
-    p2pi_members_set(self->members, i, P2PI_QUARANTINED);
+    suspend(self, i, why);
 }
 
 p2pi_change
@@ -92,7 +92,7 @@ p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change)
     if (effect == P2PI_EXPELLED)
         expel(self, i);
     else if (effect == P2PI_UNREACHABLE)
-        fail_edge(self, i, 1, "it takes no messages");
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_UNREACHABLE);
     else if (effect == P2PI_LOST || effect == P2PI_CLOSED)
         fail_edge(self, i, effect == P2PI_LOST, p2p_last_error());
     else if (effect == P2PI_POSTPONED)

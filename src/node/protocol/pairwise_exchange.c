@@ -146,18 +146,18 @@ size_t
 p2pi_pairwise_request(p2pi_pairwise *self, const uint8_t *bytes, size_t len)
 {
     const size_t i = draw_partner(self);
+    int sent;
 
     if (i == P2PI_NOBODY)
         return P2PI_NOBODY;
     self->vectors++;
     self->extra += self->finished != P2P_END_NONE;
-    if (!p2pi_outbox_send(self->outbox, i, pack_request(self, bytes, len)))
-        return i;
+    sent = p2pi_outbox_send(self->outbox, i, pack_request(self, bytes, len));
     self->of[i].open = 1;
     self->of[i].round = self->node->round;
     self->of[i].sent_at = self->node->now;
     self->latest = &self->of[i];
-    return P2PI_NOBODY;
+    return sent ? P2PI_NOBODY : i;
 }
 
 double

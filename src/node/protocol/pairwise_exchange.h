@@ -28,7 +28,10 @@ int p2pi_pairwise_ready(const p2pi_pairwise *self);
 /** Time at which the node stops waiting for the last reply; infinite: it does not wait. */
 double p2pi_pairwise_due(const p2pi_pairwise *self);
 
-/** Send a request to a random neighbour, if one is free. Returns the neighbour if that fails, else P2PI_NOBODY. */
+/**
+ * Send a request to a random neighbour, if one is free. Returns the neighbour if that fails, else P2PI_NOBODY.
+ * A request that was not sent stays open, as a lost one does.
+ */
 size_t p2pi_pairwise_request(p2pi_pairwise *self, const uint8_t *bytes, size_t len);
 /**
  * Process a request, a reply or a heartbeat, except for its vector. A request must have its prefix.

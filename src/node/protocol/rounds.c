@@ -148,8 +148,6 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
         p2pi_optimality_send(self->optimality, self->run.hops);
     if ((st = p2pi_outbox_vector(self->outbox, task, &header)) == P2P_OK)
         st = p2pi_signed_digests_sent(self->signed_digests, &header, task);
-    if (p2pi_has_own_loop(self)) /* see check_sends in synchronous_mode.c */
-        return st;
     for (size_t i; st == P2P_OK && (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
         p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
     return st;

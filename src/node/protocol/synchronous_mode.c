@@ -197,15 +197,6 @@ check_mean(p2pi_machine *self)
             p2pi_changes_apply(self, i, P2PI_LOST);
 }
 
-/* A program that leaves closes its sockets at once. A failed send counts only at a tick, so that its bye is read first. */
-static void
-check_sends(p2pi_machine *self)
-{
-    for (size_t i; (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
-        if (p2pi_inbox_waits(self->inbox, i))
-            p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
-}
-
 /* A node that sends no vectors, because it waits for a neighbour or for a gradient, sends heartbeats. */
 static void
 tick(p2pi_machine *self)
@@ -229,7 +220,6 @@ tick(p2pi_machine *self)
             p2pi_members_invite(self->members, i);
         p2pi_handshake_greet(self->handshake, i);
     }
-    check_sends(self);
     check_mean(self);
     p2pi_summaries_review(self);
     if (p2pi_link_state_review(self->link_state))

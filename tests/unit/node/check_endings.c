@@ -1,4 +1,5 @@
 /* Requests to stop and to leave, in every order with the failures of other nodes, on the virtual clock. */
+#include "node/protocol/components.h"
 #include "swarms.h"
 
 #include <stdio.h>
@@ -201,6 +202,79 @@ START_TEST(all_nodes_follow_a_stop_and_name_its_sender)
 }
 END_TEST
 
+/* ---- failed sends */
+
+static p2pi_link_client
+client_of(size_t rank)
+{
+    return p2pi_machine_client(p2pi_sim_run_machine(run, rank));
+}
+
+/* Node 0 is the first neighbour of node 1 in all swarms. */
+static const p2pi_edge_state *
+edge_to_first(void)
+{
+    return &p2pi_sim_run_machine(run, 1)->node.edges[0];
+}
+
+/* Sends to node 0 fail from now on, while its bye is still in transit. */
+static void
+destroy_first(void)
+{
+    p2pi_machine_abandon(p2pi_sim_run_machine(run, 0), P2P_OK);
+    act(KILL, 0);
+}
+
+/* A fast node 1 sends before it reads the bye, and a slow one afterwards. */
+START_TEST(a_failed_send_does_not_turn_a_bye_into_a_failure)
+{
+    for (unsigned k = 0; k < 80; k++) {
+        start((size_t)_i);
+        p2pi_sim_run_pace(run, 1, k % 2 ? 20 : 1, 0);
+        pass_events(300 + k / 2);
+        destroy_first();
+        pass_seconds(3);
+        ck_assert_int_eq(edge_to_first()->standing, P2PI_DEPARTED);
+        ck_assert_str_eq(edge_to_first()->why, "it has left");
+        ck_with_log(&out, strstr(out.log, "node 0 is absent") == NULL && strstr(out.log, "failed: 0") == NULL,
+                    "order %u", k);
+        finish();
+    }
+}
+END_TEST
+
+/* A forwarder of the port or a relay outlives the node. */
+START_TEST(trouble_with_a_connection_does_not_replace_a_bye)
+{
+    start(0);
+    pass_events(200);
+    destroy_first();
+    pass_seconds(3);
+    client_of(1).changed(client_of(1).user, 0, P2PI_LINK_NO_HANDSHAKE);
+    client_of(1).hindered(client_of(1).user, 0, "the relay does not answer");
+    ck_assert_str_eq(edge_to_first()->why, "it has left");
+    finish();
+}
+END_TEST
+
+/* The link reports no lost connection, and the timeout is far away. Node 1 is slow, so its next step is a send. */
+START_TEST(a_failed_send_without_a_bye_is_a_failure)
+{
+    describe(0);
+    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", "3600"));
+    ck_ok(p2p_swarm_set(swarm, "round-timeout", "3600"));
+    start_described();
+    pass_events(200);
+    p2pi_sim_run_pace(run, 1, 300, 0);
+    pass_seconds(10);
+    act(KILL, 0);
+    client_of(1).changed(client_of(1).user, 0, P2PI_LINK_UP);
+    pass_seconds(30);
+    ck_log(&out, ": it takes no messages");
+    finish();
+}
+END_TEST
+
 /* ---- waits */
 
 /* Whenever its only neighbour fails, the node names it and the end of the wait. */
@@ -259,6 +333,9 @@ endings_suite(void)
     tcase_add_loop_test(tc, a_node_that_is_asked_ends_in_every_order, 0, 2);
     tcase_add_loop_test(tc, a_node_that_leaves_ends_no_other_and_can_return, 0, COUNT(swarms));
     tcase_add_loop_test(tc, all_nodes_follow_a_stop_and_name_its_sender, 0, COUNT(swarms) - 1);
+    tcase_add_loop_test(tc, a_failed_send_does_not_turn_a_bye_into_a_failure, 0, COUNT(swarms));
+    tcase_add_test(tc, trouble_with_a_connection_does_not_replace_a_bye);
+    tcase_add_test(tc, a_failed_send_without_a_bye_is_a_failure);
     tcase_add_loop_test(tc, no_wait_for_a_failed_neighbour_is_silent, 0, 30);
     tcase_add_test(tc, all_nodes_log_the_wait_for_a_return);
     tcase_add_test(tc, a_slow_neighbour_is_named_and_holds_up_no_stop);

@@ -246,7 +246,8 @@ START_TEST(a_node_without_a_checkpoint_knows_when_it_has_failed)
     run_rounds(50);
     absences = p2pi_link_state_absences(machine(4)->link_state);
     ck_assert_uint_eq(absences->count, 1);
-    ck_assert_double_eq_tol(absences->list->from, 50, 4);
+    /* Its vector of round 50 counts. On the ring, the news then needs three rounds from one neighbour to the other. */
+    ck_assert_uint_eq(absences->list->from, _i ? 54 : 51);
     ck_assert_double_eq_tol(absences->list->until, 110, 11);
 }
 END_TEST
