@@ -555,28 +555,30 @@ dry_run(node_run *run)
         st = site_dry_run(&config);
     }
     p2p_identity_clear(&identity);
-    p2p_swarm_destroy(&run->swarm);
     return st == P2P_OK ? command_flush(&node_command) : command_failure(&node_command, st);
+}
+
+static int
+real_run(node_run *run)
+{
+    p2p_status st;
+
+    if (run->request.report_fd >= 0)
+        end_with_run(run->request.report_fd);
+    if (run->request.report_fd >= 0 || run->request.is_quiet)
+        progress_quiet();
+    st = run->request.log != NULL ? log_file_open(run->request.log) : P2P_OK;
+    return conclude(run, st == P2P_OK ? run_node(run) : st);
 }
 
 static int
 run(int argc, char **argv)
 {
     node_run run = { .estimate = { .value = NAN }, .last = { .value = NAN, .residual = NAN } };
-    p2p_status st;
     int status;
 
     node_request_read(&run.request, &node_command, &run.page, argc, argv);
-    if (run.request.site.dry_run)
-        return dry_run(&run);
-    if (run.request.report_fd >= 0)
-        end_with_run(run.request.report_fd);
-    if (run.request.report_fd >= 0 || run.request.is_quiet)
-        progress_quiet();
-    st = run.request.log != NULL ? log_file_open(run.request.log) : P2P_OK;
-    if (st == P2P_OK)
-        st = run_node(&run);
-    status = conclude(&run, st);
+    status = run.request.site.dry_run ? dry_run(&run) : real_run(&run);
     close_node(&run);
     return status;
 }
