@@ -54,6 +54,10 @@ def test_the_tutorial_has_its_table_and_a_figure_with_five_baselines(tmp_path, m
     assert len(result.standings) == 7 and (tmp_path / "paper/rounds.pdf").read_bytes().startswith(b"%PDF")
 
 
+def test_the_test_of_the_debian_package_passes():
+    runpy.run_path(str(SOURCE / "debian/tests/python"))
+
+
 def solvers(name, monkeypatch):
     """Yield a solver for each method. Debian has no benchopt, so this function sets the parameters."""
     for module in "benchopt", "benchopt.stopping_criterion":
