@@ -518,10 +518,13 @@ readers_suite(void)
     tcase_add_test(tc, npy_rows);
     tcase_add_test(tc, data_from_memory);
     tcase_add_loop_test(tc, names_that_lead_nowhere, 0, 15);
-    tcase_add_loop_test(tc, samples_are_installed, 0, 8);
     tcase_add_test(tc, samples_of_a_folder_of_ones_own);
     tcase_add_loop_test(tc, classes_of_labels, 0, 7);
     tcase_add_test(tc, many_labels_are_not_classes);
+    suite_add_tcase(suite, tc);
+    tc = tcase_create("samples");
+    tcase_set_tags(tc, "native");
+    tcase_add_loop_test(tc, samples_are_installed, 0, 8);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -374,9 +374,12 @@ shards_suite(void)
     tcase_add_loop_test(tc, own_labels_count_from_zero, 0, 8);
     tcase_add_test(tc, the_rule_all_gives_each_node_the_training_rows);
     tcase_add_test(tc, dirichlet_needs_classes);
-    tcase_add_loop_test(tc, even_cuts_are_exact_at_extremes, 0, 7);
     tcase_add_test(tc, the_most_nodes_share_the_most_rows);
     tcase_add_test(tc, a_shard_is_read_up_to_its_size);
+    suite_add_tcase(suite, tc);
+    tc = tcase_create("extremes");
+    tcase_set_tags(tc, "native");
+    tcase_add_loop_test(tc, even_cuts_are_exact_at_extremes, 0, 7);
     suite_add_tcase(suite, tc);
     return suite;
 }
