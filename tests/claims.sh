@@ -54,6 +54,8 @@ for name in $names; do
         check "$name is not reproduced" is_not "$name" reproduced
     fi
 done
+draws_quietly() { "$P2POPT_LAB" claim --short --output bar plan-bottleneck >report 2>errors && ! grep -i warning errors; }
+check "a plot with one bar causes no warning" draws_quietly
 check "adacomp fails without communication" grep -E '^adacomp.silent +NOT reproduced' lines
 
 # step_of CASE: the step size that the printed command of the claim cold has

@@ -223,6 +223,19 @@ put_terminal(FILE *script, const plot_chart *chart, const picture_format *format
     put_x_ticks(script, chart, width - margins);
 }
 
+/* Bars begin at 0. Gnuplot warns of an empty range if both ends are automatic and all bars are equal. */
+static void
+put_bar_style(FILE *script, const plot_chart *chart)
+{
+    int is_negative = 0;
+
+    for (const plot_series *s = chart->series; s < chart->series + chart->count; s++)
+        for (size_t i = 0; i < s->count; i++)
+            is_negative |= s->points[i].y < 0 || s->points[i].low < 0;
+    fprintf(script, "set style fill solid 0.4\nunset xtics\nset offsets 0.3, 0.3, 0, 0\nset yrange [%s:0<*]\n",
+            is_negative ? "*" : "0");
+}
+
 static void
 put_chart(FILE *script, const plot_chart *chart)
 {
@@ -233,10 +246,11 @@ put_chart(FILE *script, const plot_chart *chart)
           "set grid linetype 1 linecolor rgb '#e2e2e2' linewidth 0.6\nset title ",
           script);
     put_text(script, chart->title);
-    fputs(chart->style != PLOT_BARS ? " noenhanced\nset style fill transparent solid 0.18 noborder\n"
-                                    : " noenhanced\nset style fill solid 0.4\nunset xtics\nset offsets 0.3, 0.3, 0, "
-                                      "0\nset yrange [*<0:0<*]\n",
-          script);
+    fputs(" noenhanced\n", script);
+    if (chart->style == PLOT_BARS)
+        put_bar_style(script, chart);
+    else
+        fputs("set style fill transparent solid 0.18 noborder\n", script);
     put_axis(script, 'x', &chart->x);
     put_axis(script, 'y', &chart->y);
     for (size_t i = 0; i < chart->count; i++)
