@@ -27,6 +27,14 @@ failed_sites_clear(failed_sites *self)
     *self = (failed_sites){ 0 };
 }
 
+void
+failed_sites_plan_kill(failed_sites *self, size_t rank, uint32_t round)
+{
+    self->killed = rank;
+    self->killed_from = round;
+    self->killed_until = UINT32_MAX;
+}
+
 const p2p_absence *
 failed_sites_at(const failed_sites *self, size_t rank)
 {
@@ -58,6 +66,13 @@ failed_sites_merge(failed_sites *self, p2p_absence absence)
 }
 
 void
+failed_sites_see(failed_sites *self, size_t rank, uint32_t round)
+{
+    if (rank == self->killed && round >= self->killed_from && round < self->killed_until)
+        self->killed_until = round;
+}
+
+void
 failed_sites_take(failed_sites *self, const p2p_report *report)
 {
     memset(self->of, 0, self->nodes * sizeof *self->of);
@@ -86,7 +101,8 @@ failed_sites_missing(const failed_sites *self, uint32_t round)
     for (size_t rank = 0; rank < self->nodes; rank++) {
         const p2p_absence *a = failed_sites_at(self, rank);
 
-        count += a != NULL && a->from <= round && (a->until == P2P_STILL_ABSENT || round < a->until);
+        count += (a != NULL && a->from <= round && (a->until == P2P_STILL_ABSENT || round < a->until)) ||
+                 (rank == self->killed && self->killed_from <= round && round < self->killed_until);
     }
     return count;
 }

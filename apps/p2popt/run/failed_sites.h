@@ -16,11 +16,15 @@ typedef struct {
     int majority;           /* the absences were reported by nodes that reached at least half of the swarm */
     unsigned char *noticed; /* by rank; 1: an unconfirmed notice has named the node */
     size_t killed;          /* rank of a node whose failure needs no majority, because of --kill; SIZE_MAX: none */
+    uint32_t killed_from, killed_until; /* the rounds that this node has not reported; the second is excluded */
 } failed_sites;
 
 /** P2P_ENOMEM. */
 p2p_status failed_sites_open(failed_sites *out, size_t nodes);
 void failed_sites_clear(failed_sites *self);
+
+/** Note that --kill ends the process of this node before it reports this round. */
+void failed_sites_plan_kill(failed_sites *self, size_t rank, uint32_t round);
 
 /** Add an absence. Later calls for the same node update its end. */
 void failed_sites_add(failed_sites *self, p2p_absence absence);
@@ -29,6 +33,8 @@ void failed_sites_add(failed_sites *self, p2p_absence absence);
  * therefore used only if no majority has reported an absence.
  */
 void failed_sites_merge(failed_sites *self, p2p_absence absence);
+/** Note that a node has reported a round. A killed node can be back before the news of its failure has spread. */
+void failed_sites_see(failed_sites *self, size_t rank, uint32_t round);
 
 /** Take the absences of a report of one node in place of the earlier ones, and add its unconfirmed notices. */
 void failed_sites_take(failed_sites *self, const p2p_report *report);

@@ -133,6 +133,7 @@ on_report(void *user, const p2p_report *report)
     for (size_t i = 0; i < report->absence_count && !run->is_byzantine[report->rank]; i++)
         if (!run->is_byzantine[report->absences[i].rank])
             failed_sites_merge(&run->failed, report->absences[i]);
+    failed_sites_see(&run->failed, report->rank, report->round);
     if (report->end == P2P_END_FAILED && !run->is_byzantine[report->rank])
         keep_model(run, report->x, report->round);
     if (run_has_processes(&run->request))
@@ -335,7 +336,7 @@ run_swarm(local_run *run)
         (st = planned_kill_check(run->request.kill, run->swarm, run->nodes)) != P2P_OK)
         return st;
     if (run->request.kill.round > 0)
-        run->failed.killed = run->request.kill.rank;
+        failed_sites_plan_kill(&run->failed, run->request.kill.rank, run->request.kill.round);
     if (run->request.spare)
         spare_reports(run);
     if (run->request.output != NULL && (st = output_begin(&run->rounds, run->request.output, "run.jsonl")) != P2P_OK)
