@@ -108,6 +108,29 @@ translate(p2pi_zmq_peer *self, int seen, p2pi_link_event *event)
     return 1;
 }
 
+static int
+next_event(p2pi_zmq_peer *self)
+{
+    const int held = self->held;
+    int value;
+
+    self->held = 0;
+    return held != 0 || self->monitor == NULL ? held : p2pi_zmq_event(self->monitor, &value);
+}
+
+/* A relay or a forwarded port also accepts connections for a neighbour that has ended, but nobody answers them. */
+static int
+is_answered_again(p2pi_zmq_peer *self)
+{
+    int seen;
+
+    do
+        seen = next_event(self);
+    while (seen == ZMQ_EVENT_DISCONNECTED || seen == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL);
+    self->held = seen;
+    return seen != 0;
+}
+
 /*
  * Returns 1 if the loss of the DEALER must be reported now. A proxy does not notice that the machine of a relay has
  * restarted, unless it has bytes to send. So a silent connection of the neighbour is closed, and its tunnel dials again.
@@ -117,8 +140,7 @@ is_lost(p2pi_zmq_peer *self)
 {
     const p2pi_accepted *inbound = &self->inbound.connection;
 
-    if (inbound->socket == 0 || p2pi_accepted_look(inbound) == P2PI_ACCEPTED_CLOSED ||
-        p2pi_zmq_has(self->monitor, ZMQ_POLLIN))
+    if (inbound->socket == 0 || p2pi_accepted_look(inbound) == P2PI_ACCEPTED_CLOSED || is_answered_again(self))
         return 1;
     if (p2pi_clock() - self->lost_at < self->own->linger)
         return 0;
@@ -130,9 +152,9 @@ is_lost(p2pi_zmq_peer *self)
 int
 p2pi_zmq_peer_event(p2pi_zmq_peer *self, p2pi_link_event *event)
 {
-    int seen, value;
+    int seen;
 
-    while (self->lost_at == 0 && self->monitor != NULL && (seen = p2pi_zmq_event(self->monitor, &value)) != 0)
+    while (self->lost_at == 0 && (seen = next_event(self)) != 0)
         if (translate(self, seen, event) && !self->inbound.sends)
             return 1;
     if (self->lost_at == 0 || !is_lost(self))

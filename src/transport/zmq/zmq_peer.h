@@ -46,6 +46,7 @@ typedef struct {
     double retry_at;  /* 0: ZeroMQ retries by itself */
     int connected;    /* the DEALER has a connection */
     double lost_at;   /* time at which it has lost its connection, until that is reported; else 0 */
+    int held;         /* event of ZeroMQ that waits until that loss is reported; 0: none */
     struct {          /* the connection on which the last message of the neighbour has arrived */
         zmq_msg_t id; /* routing id; empty: none */
         int fd;

@@ -43,6 +43,7 @@ typedef struct {
 
 static party a, b;
 static size_t bound = BOUND;
+static double linger = 1;
 
 static uint32_t
 digest_of(const p2pi_packet *packet)
@@ -133,7 +134,7 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .member_count = 2,
         .members = members,
         .message_bound = bound,
-        .linger = 1,
+        .linger = linger,
         .client = { p, arrived, changed, noticed, admitted, NULL },
     };
 
@@ -161,6 +162,7 @@ close_both(void)
     p2pi_zmq_close(&b.link);
     ck_assert_ptr_null(a.link);
     bound = BOUND;
+    linger = 1;
 }
 
 static void
@@ -782,6 +784,41 @@ START_TEST(a_busy_node_behind_nat_gets_the_last_messages)
 }
 END_TEST
 
+static int
+hang_up(int listener)
+{
+    return poll(&(struct pollfd){ listener, POLLIN, 0 }, 1, 0) > 0 && close(accept(listener, NULL, NULL)) == 0;
+}
+
+/* The links b and sender are the two halves of one neighbour. Its port still accepts connections, as at a relay. */
+START_TEST(a_failed_handshake_does_not_end_the_wait_for_the_last_messages)
+{
+    static party sender;
+    const p2pi_zmq_member members[] = { { 7, a.identity.public_key }, { 9, b.identity.public_key } };
+    int port, attempts = 0;
+
+    listen_on(&a);
+    listen_on(&b);
+    listen_on(&sender);
+    sender.identity = b.identity;
+    port = dup(b.fd);
+    linger = 60;
+    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
+    ck_ok(open_party(&b, &sender, 7, 1, a.identity.public_key, members));
+    ck_ok(open_party(&sender, &a, 7, 1, a.identity.public_key, members));
+    wait_for(a.up == 1 && (send_text(&sender, "hello", 5), a.got > 0));
+    p2pi_zmq_close(&b.link);
+    wait_for((attempts += hang_up(port)) >= 3);
+    ck_assert(send_text(&sender, "bye", 3));
+    wait_for(strcmp(a.text, "bye") == 0);
+    ck_assert_uint_eq(a.down, 0);
+    p2pi_zmq_close(&sender.link);
+    wait_for(a.down > 0);
+    close(port);
+    close_both();
+}
+END_TEST
+
 START_TEST(an_address_in_use_is_reported)
 {
     p2pi_zmq_member members[2] = { { 7, NULL }, { 9, NULL } };
@@ -893,6 +930,7 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, the_connection_of_a_removed_member_is_closed, 0, 2);
     tcase_add_test(tc, a_node_behind_nat_receives_over_its_own_connection);
     tcase_add_test(tc, a_busy_node_behind_nat_gets_the_last_messages);
+    tcase_add_test(tc, a_failed_handshake_does_not_end_the_wait_for_the_last_messages);
     tcase_add_test(tc, an_address_in_use_is_reported);
     suite_add_tcase(suite, tc);
     /* Valgrind lets signals interrupt even what the kernel does not, and ZeroMQ relies on the kernel. */
