@@ -47,7 +47,7 @@ src/base/locate.lo: p2popt.pc
 # Folders that are ours alone, if nobody has put anything else there.
 uninstall-hook:
 	rm -rf "$(DESTDIR)$(pythonpackagedir)" "$(DESTDIR)$(pythondir)"/__pycache__/_p2popt_cffi.*
-	for folder in $(p2poptincludedir) $(sampledatadir) $(optimadir) $(claiminputsdir) $(claimsdir) \
+	for folder in $(unstableincludedir) $(p2poptincludedir) $(sampledatadir) $(optimadir) $(claiminputsdir) $(claimsdir) \
 		$(topologiesdir) $(webdir) $(pkgdatadir) $(cmakedir); do \
 		rmdir "$(DESTDIR)$$folder" 2>/dev/null || :; \
 	done
@@ -70,8 +70,14 @@ libcore_la_LIBADD = $(library_libs)
 libp2popt_la_SOURCES =
 libp2popt_la_LIBADD = libcore.la
 libp2popt_la_LDFLAGS = $(AM_LDFLAGS) -version-info $(P2P_VERSION_INFO) -no-undefined $(P2P_LIBRARY_LDFLAGS)
-EXTRA_libp2popt_la_DEPENDENCIES = $(srcdir)/src/libp2popt.map
-EXTRA_DIST += src/libp2popt.map
+EXTRA_libp2popt_la_DEPENDENCIES = libp2popt.map
+
+# The symbols of the unstable headers have the version of the release, so the tool refuses another library.
+CLEANFILES += libp2popt.map
+libp2popt.map: $(unstableinclude_HEADERS) $(srcdir)/configure.ac
+	$(AM_V_GEN){ echo 'P2POPT_UNSTABLE_$(PACKAGE_VERSION) { global:' && \
+		(cd $(srcdir) && $(SED) -n 's/^P2P_API [^(]*\(p2p_[a-z0-9_]*\)(.*/\1;/p' $(unstableinclude_HEADERS)) && \
+		echo '}; P2POPT_2 { global: p2p_*; local: *; };'; } >$@.new && mv -f $@.new $@
 
 include include/local.mk
 include src/base/local.mk

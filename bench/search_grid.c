@@ -11,6 +11,7 @@
 #include "search/search.h"
 #include "swarm/catalogue.h"
 
+#include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>

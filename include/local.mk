@@ -1,10 +1,7 @@
 p2poptinclude_HEADERS += \
 	include/p2popt/aggregator.h \
-	include/p2popt/array.h \
 	include/p2popt/average.h \
 	include/p2popt/card.h \
-	include/p2popt/choice.h \
-	include/p2popt/comparison.h \
 	include/p2popt/compressor.h \
 	include/p2popt/data.h \
 	include/p2popt/filter.h \
@@ -13,7 +10,6 @@ p2poptinclude_HEADERS += \
 	include/p2popt/kernels.h \
 	include/p2popt/launch.h \
 	include/p2popt/local.h \
-	include/p2popt/masks.h \
 	include/p2popt/meeting.h \
 	include/p2popt/method.h \
 	include/p2popt/model.h \
@@ -23,19 +19,35 @@ p2poptinclude_HEADERS += \
 	include/p2popt/option.h \
 	include/p2popt/pace.h \
 	include/p2popt/plugin.h \
-	include/p2popt/privacy.h \
 	include/p2popt/problem.h \
 	include/p2popt/random.h \
-	include/p2popt/reading.h \
 	include/p2popt/schema.h \
 	include/p2popt/simulator.h \
-	include/p2popt/statistics.h \
 	include/p2popt/status.h \
-	include/p2popt/suggestion.h \
 	include/p2popt/swarm.h \
-	include/p2popt/table.h \
 	include/p2popt/topology.h \
-	include/p2popt/units.h \
-	include/p2popt/validation.h \
 	include/p2popt/vector.h \
 	include/p2popt/version.h
+
+# These headers serve only the tool and the Python package.
+unstableincludedir = $(p2poptincludedir)/unstable
+unstableinclude_HEADERS = \
+	include/p2popt/unstable/all.h \
+	include/p2popt/unstable/array.h \
+	include/p2popt/unstable/choice.h \
+	include/p2popt/unstable/comparison.h \
+	include/p2popt/unstable/compressor_frames.h \
+	include/p2popt/unstable/data_details.h \
+	include/p2popt/unstable/listing.h \
+	include/p2popt/unstable/masks.h \
+	include/p2popt/unstable/node_details.h \
+	include/p2popt/unstable/objective_details.h \
+	include/p2popt/unstable/privacy.h \
+	include/p2popt/unstable/reading.h \
+	include/p2popt/unstable/statistics.h \
+	include/p2popt/unstable/suggestion.h \
+	include/p2popt/unstable/swarm_details.h \
+	include/p2popt/unstable/table.h \
+	include/p2popt/unstable/topology_details.h \
+	include/p2popt/unstable/units.h \
+	include/p2popt/unstable/validation.h

@@ -3,11 +3,8 @@
 #define P2POPT_H
 
 #include <p2popt/aggregator.h>
-#include <p2popt/array.h>
 #include <p2popt/average.h>
 #include <p2popt/card.h>
-#include <p2popt/choice.h>
-#include <p2popt/comparison.h>
 #include <p2popt/compressor.h>
 #include <p2popt/data.h>
 #include <p2popt/filter.h>
@@ -16,7 +13,6 @@
 #include <p2popt/kernels.h>
 #include <p2popt/launch.h>
 #include <p2popt/local.h>
-#include <p2popt/masks.h>
 #include <p2popt/meeting.h>
 #include <p2popt/method.h>
 #include <p2popt/model.h>
@@ -26,20 +22,13 @@
 #include <p2popt/option.h>
 #include <p2popt/pace.h>
 #include <p2popt/plugin.h>
-#include <p2popt/privacy.h>
 #include <p2popt/problem.h>
 #include <p2popt/random.h>
-#include <p2popt/reading.h>
 #include <p2popt/schema.h>
 #include <p2popt/simulator.h>
-#include <p2popt/statistics.h>
 #include <p2popt/status.h>
-#include <p2popt/suggestion.h>
 #include <p2popt/swarm.h>
-#include <p2popt/table.h>
 #include <p2popt/topology.h>
-#include <p2popt/units.h>
-#include <p2popt/validation.h>
 #include <p2popt/vector.h>
 #include <p2popt/version.h>
 

@@ -52,5 +52,7 @@ AC_DEFUN([P2P_SYSTEM], [
   # A program may unload the library, as plugins do at exit, while threads of its nodes are still running.
   P2P_CHECK_LINKER([nodelete], [-Wl,-z,nodelete])
   # clang gives the resolvers of target_clones default visibility, hence the pattern of the script beside P2P_API.
-  P2P_CHECK_LINKER([version_script], [-Wl,--version-script=$srcdir/src/libp2popt.map])
+  echo '{ local: p2pi_*; };' >libp2popt.map
+  P2P_CHECK_LINKER([version_script], [-Wl,--version-script=libp2popt.map])
+  rm -f libp2popt.map
   AC_SUBST([P2P_LIBRARY_LDFLAGS])])

@@ -14,23 +14,24 @@ from pathlib import Path
 import cffi
 
 INCLUDE = Path(__file__).resolve().parent.parent / "include"
+ALL_HEADERS = INCLUDE / "p2popt/unstable/all.h"
 INLINE_FUNCTION = re.compile(r"^static inline.*?^}", re.M | re.S)
 NUMBER_MACRO = re.compile(r"^#define P2P_\w+ \d+$", re.M)
 
 
 def preprocess(headers: str) -> str:
-    """Expand p2popt.h with empty system headers, because cffi knows the standard types."""
+    """Expand all headers with empty system headers, because cffi knows the standard types."""
     with tempfile.TemporaryDirectory() as empty:
         for name in re.findall(r"#include <(\w+\.h)>", headers):
             Path(empty, name).touch()
         command = shlex.split(os.environ.get("CPP", "cc -E"))
-        command += ["-P", "-nostdinc", "-U__GNUC__", f"-I{INCLUDE}", f"-I{empty}", str(INCLUDE / "p2popt.h")]
+        command += ["-P", "-nostdinc", "-U__GNUC__", f"-I{INCLUDE}", f"-I{empty}", str(ALL_HEADERS)]
         return subprocess.check_output(command, text=True)
 
 
 def builder() -> cffi.FFI:
     """Return the declarations in ABI mode, so that no extension module is compiled."""
-    headers = "".join(path.read_text() for path in sorted(INCLUDE.glob("p2popt/*.h")))
+    headers = "".join(path.read_text() for path in sorted(INCLUDE.glob("p2popt/**/*.h")))
     ffi = cffi.FFI()
     ffi.cdef("\n".join(NUMBER_MACRO.findall(headers)))
     ffi.cdef(INLINE_FUNCTION.sub("", preprocess(headers)))

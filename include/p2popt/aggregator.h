@@ -78,9 +78,6 @@ typedef struct {
     p2p_share use;
 } p2p_site_share;
 
-/** Returns 1 if the share of a site is below a tenth of its weight. text is then set to a warning, cut at cap. */
-P2P_API int p2p_share_warning(const p2p_site_share *site, char *text, size_t cap);
-
 /* ---- a program's own rules */
 
 /** What a rule is given. */

@@ -98,9 +98,6 @@ P2P_API size_t p2p_compressor_bound(const p2p_compressor *self);
  */
 P2P_API int p2p_compressor_state(const p2p_compressor *self, size_t index, const char **name, p2p_vec *value);
 
-/** Bits of a message as papers count them: scales, codes and indices in their fixed widths, no flags, no padding. */
-P2P_API double p2p_compressor_nominal_bits(const p2p_compressor *self, const uint8_t *lean, size_t len);
-
 /**
  * Encode: buf[0..*len) = C(x) in the lean form, for receivers that hold the same configuration.
  *
@@ -131,25 +128,6 @@ P2P_API p2p_status p2p_compressor_axpy(p2p_compressor *self, const p2p_env *env,
 
 /** Whether decode would accept the bytes; touches no output. */
 P2P_API p2p_status p2p_compressor_check(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len);
-
-/** Returns the maximum number of bytes by which a frame is longer than its lean form. A frame is never shorter. */
-P2P_API size_t p2p_compressor_frame_extra(const p2p_compressor *self);
-/**
- * Convert lean bytes to the self-describing frame, for files and tools.
- *
- * @param cap bytes of buf, at least len plus p2p_compressor_frame_extra.
- * @return P2P_OK; P2P_ENOSPC: cap is too small; P2P_EPROTO: p2p_compressor_decode would refuse the bytes.
- */
-P2P_API p2p_status p2p_compressor_frame(p2p_compressor *self, const p2p_env *env, const uint8_t *lean, size_t len,
-                                        uint8_t *buf, size_t cap, size_t *frame_len);
-/**
- * Convert a frame of p2p_compressor_frame back to lean bytes.
- *
- * @param cap bytes of buf, at least len.
- * @return P2P_OK; P2P_ENOSPC: cap is too small; P2P_EPROTO: the frame is invalid, or has another configuration.
- */
-P2P_API p2p_status p2p_compressor_unframe(p2p_compressor *self, const p2p_env *env, const uint8_t *frame, size_t len,
-                                          uint8_t *buf, size_t cap, size_t *lean_len);
 
 #ifdef __cplusplus
 }

@@ -1,6 +1,6 @@
 /*
  * The figures of a regression that the summed Hessian gives at the solution. p2p_training takes them for the table of
- * coefficients (statistics.h). p2popt-regression(7) has the formulas.
+ * coefficients. p2popt-regression(7) has the formulas.
  */
 #ifndef P2POPT_FIT_H
 #define P2POPT_FIT_H

@@ -20,9 +20,6 @@ typedef enum {
     P2P_NEIGHBOUR_GONE        /* has ended its run */
 } p2p_neighbour_state;
 
-/** Returns the name of a state: "connecting", "live", "absent", "refused", "gone". */
-P2P_API const char *p2p_neighbour_state_name(p2p_neighbour_state state);
-
 enum { P2P_WHY_MAX = 200 };
 
 /** The state of the edge to one neighbour, from p2p_node_health. */

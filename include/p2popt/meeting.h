@@ -49,7 +49,7 @@ typedef struct {
     /** May this guest join? Its log has the same pair code, unless somebody else has used the ticket. NULL: yes. */
     p2p_status (*approve)(void *user, const p2p_card *guest, const char *code, int again);
     /**
-     * May set keys of a copy of the settings, as p2p_swarm_choose does. The first call precedes the tickets, so the
+     * May set keys of a copy of the settings, such as the method. The first call precedes the tickets, so the
      * guests have no endpoints. It is called again when all are known. May be NULL.
      */
     p2p_status (*choose)(void *user, p2p_swarm *swarm);

@@ -66,7 +66,7 @@ typedef struct {
     size_t rank, nodes, dim;
     p2p_dtype type;
     double smoothness, convexity;         /* maximum L and minimum mu over the nodes */
-    double lambda_2, lambda_n, gap, beta; /* eigenvalues of W, see p2p_topology_figures; gap: spectral gap */
+    double lambda_2, lambda_n, gap, beta; /* of W: second and last eigenvalue, 1 - lambda_2, 1 - lambda_n */
     size_t batch, diameter;               /* samples per gradient, 0: all; diameter of the graph, or a bound on it */
     unsigned topology;                    /* P2P_TOPOLOGY_* flags */
     int shuffle;                          /* rule of the minibatches, as in p2p_batch */

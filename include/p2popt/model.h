@@ -5,7 +5,6 @@
 #ifndef P2POPT_MODEL_H
 #define P2POPT_MODEL_H
 
-#include <p2popt/array.h>
 #include <p2popt/fit.h>
 #include <p2popt/node.h>
 #include <p2popt/problem.h>
@@ -39,19 +38,19 @@ typedef struct {
     double tolerance; /* 0: none */
     p2p_tolerance_state reached;
     uint32_t rounds;
-    /** A flag for each node whose data f leaves out, as of p2p_byzantine_nodes; may be NULL. */
+    /** A flag for each node whose data f leaves out, such as a Byzantine one; may be NULL. */
     const unsigned char *ignored;
     /** For rows from memory: a column of numbers for each feature, with its name and mean. NULL: as in the data. */
     const p2p_column *columns;
     p2p_end end; /* P2P_END_NONE: unknown */
-    /** As p2p_swarm_tolerated. If it is not 0, only its share shows that a site has influenced the model. */
+    /** Number of Byzantine nodes that the run tolerates. If it is not 0, only its share shows the influence of a site. */
     size_t tolerated;
     const p2p_site_share *shares; /* of the last p2p_report, or from p2p_monitor_shares */
     size_t share_count;
     const uint32_t *observer; /* rank of the node that has reported `shares`; NULL: they are from a monitor */
     const char *aggregator;   /* spec; NULL: unknown */
-    const char *attack;       /* of a test, as for p2p_byzantine_nodes; NULL: none */
-    const p2p_fit *fit;       /* at x, for the table of coefficients (statistics.h); NULL: the table has no errors */
+    const char *attack;       /* of a test, see p2p_node_config; NULL: none */
+    const p2p_fit *fit;       /* at x, for the table of coefficients; NULL: the table has no errors */
 } p2p_training;
 
 /**
@@ -132,8 +131,8 @@ typedef struct {
 } p2p_prediction;
 
 /**
- * Read new rows from a file, as p2popt-predict(1) does. This is p2p_data_read_as with the schema of the model, and
- * with the options of the training that the file needs, such as na. The errors are the same.
+ * Read new rows from a file, as p2popt-predict(1) does. It uses the columns of the model, and the options of the
+ * training that the file needs, such as na. The errors are those of p2p_data_read. P2P_EINVAL names a missing column.
  */
 P2P_API p2p_status p2p_model_read_rows(const p2p_model *self, const char *path, p2p_data **out);
 

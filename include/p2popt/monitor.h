@@ -29,7 +29,7 @@ typedef struct {
     double residual, seconds;  /* maxima over the reports */
     /* Means of bits_sent, bytes_out, bits_nominal and vectors_sent over the reports. */
     double bits, bytes, nominal, vectors;
-    /* With config.quality: p2p_objective_accuracy and p2p_objective_validate at x. */
+    /* With config.quality: the accuracy at x, and the value and the accuracy on the held-out rows. */
     double accuracy, validation_value, validation_accuracy;
 } p2p_round_figures;
 
@@ -40,7 +40,7 @@ typedef void p2p_monitor_fn(void *user, const p2p_round_figures *figures);
 typedef struct {
     size_t size; /* sizeof(p2p_monitor_config) */
     size_t nodes, dim;
-    const unsigned char *ignored; /* a flag for each node, as of p2p_byzantine_nodes; borrowed. NULL: none */
+    const unsigned char *ignored; /* a flag for each node, 1 if it is Byzantine; borrowed. NULL: none */
     p2p_objective *objective;     /* borrowed. NULL: value, gap and quality are unknown */
     int quality;                  /* 1: also measure accuracies, which takes another pass over the data */
     p2p_monitor_fn *on_round;     /* may be NULL */

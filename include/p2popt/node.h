@@ -251,7 +251,7 @@ typedef struct {
     p2p_report_fn *on_report;
     p2p_log_fn *on_log;
     void *user;               /* for all callbacks */
-    const char *byzantine;    /* attack for a test, see p2p_byzantine_nodes; NULL: none */
+    const char *byzantine;    /* attack for a test, see --byzantine in p2popt-run(1); NULL: none */
     p2p_ask_fn *on_ask;       /* NULL: the node does not reply */
     int values;               /* reports have a value, which takes a pass over the node's data each */
     p2p_round_fn *on_round;   /* refused by p2p_swarm_run */
@@ -266,7 +266,7 @@ typedef struct {
     p2p_health_fn *on_health; /* also used by p2p_swarm_run */
     p2p_problem *validation;  /* held-out samples for reports with `values`; borrowed. Refused by p2p_swarm_run */
 
-    /* The next four members protect the own table of a site (shard=own). See privacy.h and p2popt-privacy(7). */
+    /* The next four members protect the own table of a site (shard=own). See p2popt-privacy(7). */
     const char *limits; /* such as "rows=50,sites=4", or "none"; NULL: the defaults */
     int allow_unmasked; /* 1: the operator agrees that other sites see sums of this site alone */
     const char *record; /* file to which the node appends what it has sent, to whom and when; NULL: none */
@@ -282,19 +282,6 @@ typedef struct {
      */
     const struct p2p_model *start;
 } p2p_node_config;
-
-/**
- * Find the Byzantine nodes of a test: "ATTACK[:OPTIONS]@NODES", such as "sign-flip:scale=5@3,5-7".
- *
- * A Byzantine node follows the protocol, but an attack of p2popt-aggregators(7) changes its vectors, data or bytes. Its
- * failure is not a failure of the run. In p2p_swarm_run, attacks see the current vectors of the honest nodes. A single
- * node uses the earlier vectors of its neighbours. For p2p_node_new, a text without "@NODES" means that node.
- *
- * @param is_byzantine set to 1 for Byzantine nodes, else to 0; space for nodes entries.
- * @return P2P_OK; P2P_EPARSE (unknown attack or option, no nodes); P2P_EINVAL (no such node; half of them or more);
- *         P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_byzantine_nodes(const char *text, size_t nodes, unsigned char *is_byzantine);
 
 /**
  * Make a node: check everything, read its data, build the method, bind the socket.
@@ -531,14 +518,6 @@ P2P_API p2p_status p2p_node_admit(p2p_node *self, p2p_swarm *swarm);
 P2P_API p2p_view p2p_node_solution(const p2p_node *self);
 /** Returns the reason why the run has ended. P2P_END_NONE: it has not ended. */
 P2P_API p2p_end p2p_node_end(const p2p_node *self);
-
-/**
- * The rows that the node has read, or NULL. They belong to the node.
- *
- * With shard=own, the rows and the dimension exist only after the sites have agreed on their columns. The schema then
- * describes all sites. Its site_rows change when a site joins, so read them only while the node does not step.
- */
-P2P_API const p2p_data *p2p_node_data(const p2p_node *self);
 
 /**
  * Free the node. A node that is in its rounds leaves the swarm at once, without callback and checkpoint. Messages that

@@ -36,17 +36,6 @@ P2P_API p2p_status p2p_objective_from_problems(p2p_objective **out, p2p_problem 
 /** Free the objective, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_objective_destroy(p2p_objective **self);
 
-/**
- * Give the nodes the weights of p2p_swarm_weights, instead of those of the problem. The objective forgets its solution.
- * A swarm without the key tolerate changes nothing.
- *
- * @return P2P_OK; P2P_ENOTSUP: a problem is not built in; errors of p2p_swarm_weights.
- */
-P2P_API p2p_status p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm);
-
-/** Leave the f_i of a failed or Byzantine node out of the mean. The objective forgets its solution. */
-P2P_API void p2p_objective_exclude(p2p_objective *self, size_t rank);
-
 /** Returns the number of entries of a point x. */
 P2P_API size_t p2p_objective_dim(const p2p_objective *self);
 /**
@@ -55,17 +44,11 @@ P2P_API size_t p2p_objective_dim(const p2p_objective *self);
  * @param count set to m; may be NULL.
  */
 P2P_API p2p_problem *const *p2p_objective_problems(const p2p_objective *self, size_t *count);
-/** The rows of a node, owned by self. NULL: the objective has no data, or no such node. */
-P2P_API const p2p_data *p2p_objective_shard(const p2p_objective *self, size_t rank);
 
 /* ---- measures at a point */
 
 /** f(x) with the common regulariser, or the saddle function of a game. P2P_ENOTSUP: there is no value, or m is 0. */
 P2P_API p2p_status p2p_objective_value(p2p_objective *self, const double *x, double *value);
-/** The fraction of the rows of the m nodes that x classifies correctly. NaN: the problem has no classes. */
-P2P_API double p2p_objective_accuracy(p2p_objective *self, const double *x);
-/** The value and the accuracy on the rows that the shard rule holds out. Each is NaN if it does not exist. */
-P2P_API void p2p_objective_validate(p2p_objective *self, const double *x, double *value, double *accuracy);
 
 /* ---- the solver */
 
@@ -125,10 +108,6 @@ typedef enum {
 
 /** Set the solution, from the solver or from elsewhere. It is copied. Errors: P2P_ENOMEM, and as p2p_objective_value. */
 P2P_API p2p_status p2p_objective_set_solution(p2p_objective *self, const double *x);
-/** f*, the value at this solution. NaN: no solution is set, or the problem is a game. */
-P2P_API double p2p_objective_optimum(const p2p_objective *self);
-/** Returns the measure that the objective uses for the distance from the solution. */
-P2P_API p2p_gap_kind p2p_objective_gap_kind(const p2p_objective *self);
 
 #ifdef __cplusplus
 }

@@ -21,7 +21,7 @@ typedef enum {
     P2P_OPT_CHOICE, /* int64_t: index into the words of `min` */
     P2P_OPT_TEXT,   /* p2p_text; parentheses protect commas */
     P2P_OPT_STEP,   /* as REAL; where it may be auto, auto*4 too: NaN with a factor (p2p_auto_factor) */
-    P2P_OPT_TIME,   /* as REAL, in seconds; also 30ms, 2h (units.h) */
+    P2P_OPT_TIME,   /* as REAL, in seconds; also 30ms, 2h */
     P2P_OPT_SIZE,   /* as INT, in bytes, rounded up; also 64kB, 4MiB */
     P2P_OPT_RATE    /* as REAL, in bytes per second; also 10Mbps, 1MB/s */
 } p2p_option_type;
@@ -86,26 +86,6 @@ typedef struct {
     const p2p_option *options; /* NULL: none */
     size_t param_size;         /* bytes of the parameter struct the offsets point into */
 } p2p_entry;
-
-/** The families that a registry lists. */
-typedef enum {
-    P2P_FAMILY_METHOD,
-    P2P_FAMILY_COMPRESSOR,
-    P2P_FAMILY_TOPOLOGY,
-    P2P_FAMILY_MIXING,
-    P2P_FAMILY_PROBLEM,
-    P2P_FAMILY_AGGREGATOR,
-    P2P_FAMILY_TRANSPORT,
-    P2P_FAMILY_ATTACK,
-    P2P_FAMILY_CHANNEL,
-    P2P_FAMILY_COUNT
-} p2p_family;
-
-/** Returns the name of a family: "method", "compressor", ...; NULL beyond the last. */
-P2P_API const char *p2p_family_name(p2p_family family);
-
-/** Entries of a family, in the order of its list file. NULL for an index past the last. Static storage. */
-P2P_API const p2p_entry *p2p_family_entry(p2p_family family, size_t index);
 
 /** max(1, ceil(share * dim)), or the count, clamped to dim. */
 P2P_API size_t p2p_count_of(p2p_count count, size_t dim);

@@ -138,8 +138,6 @@ P2P_API size_t p2p_problem_samples(const p2p_problem *self);
 P2P_API unsigned p2p_problem_flags(const p2p_problem *self);
 /** The canonical spec. It includes the values that the options `weights` and `intercept` have taken for a table. */
 P2P_API const char *p2p_problem_spec(const p2p_problem *self);
-/** One line on how a classifier reads the labels, such as its positive class. "": it takes them as they are. */
-P2P_API const char *p2p_problem_notice(const p2p_problem *self);
 /** Get the layers of x, in the order of their offsets. The array belongs to self. */
 P2P_API void p2p_problem_layers(const p2p_problem *self, size_t *count, const p2p_layer **layers);
 

@@ -25,7 +25,7 @@ typedef enum { P2P_SCALE_NONE, P2P_SCALE_STANDARD, P2P_SCALE_RANGE } p2p_scale;
 /** Values of the data option `missing`. */
 typedef enum { P2P_MISSING_ERROR, P2P_MISSING_MEAN, P2P_MISSING_DROP } p2p_missing;
 
-/** The schema describes the rows of all nodes. A program may also fill one, for p2p_data_read_as. */
+/** The schema describes the rows of all nodes. */
 typedef struct {
     size_t size;               /* sizeof(p2p_schema) */
     size_t features;           /* of all columns together */

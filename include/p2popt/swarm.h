@@ -13,7 +13,6 @@
 #include <p2popt/topology.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <stdio.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -28,21 +27,11 @@ P2P_API p2p_status p2p_swarm_new(p2p_swarm **out);
 /** Read a description file (YAML, p2popt-swarm(5)). Errors: P2P_EIO, P2P_EPARSE with file:line. */
 P2P_API p2p_status p2p_swarm_read(p2p_swarm **out, const char *path);
 
-/** Write the description with a comment on every key; the file appears whole or not at all. */
-P2P_API p2p_status p2p_swarm_write(const p2p_swarm *self, const char *path);
-
 /** As p2p_swarm_read, from a text. `origin` stands for the name of the file in errors. It opens no file. */
 P2P_API p2p_status p2p_swarm_from_text(p2p_swarm **out, const char *origin, const char *text);
-/** The text that p2p_swarm_write writes. The caller frees it. P2P_EINVAL: a node has no endpoint; P2P_ENOMEM. */
-P2P_API p2p_status p2p_swarm_to_text(const p2p_swarm *self, char **text);
 
-/** A new description with the keys of another one, and without nodes. It can be changed. P2P_ENOMEM. */
-P2P_API p2p_status p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from);
 /** Free the description, and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_swarm_destroy(p2p_swarm **self);
-
-/** The keys of a description (method, compressor, topology, rounds, ...), with types, defaults, ranges, help. */
-P2P_API const p2p_option *p2p_swarm_options(void);
 
 /** Set one key from text; checked as in the file. P2P_EINVAL or P2P_EPARSE lists what is allowed. */
 P2P_API p2p_status p2p_swarm_set(p2p_swarm *self, const char *key, const char *value);
@@ -59,31 +48,9 @@ P2P_API const char *p2p_swarm_get(const p2p_swarm *self, const char *key);
 P2P_API p2p_status p2p_swarm_add(p2p_swarm *self, const char *endpoint, const char *public_key);
 /** Number of appended nodes. If there are none: the size of the topology, once it is built. */
 P2P_API size_t p2p_swarm_size(const p2p_swarm *self);
-/**
- * Number f of Byzantine nodes that the aggregator tolerates. It is 0 for the mean, and without memory.
- * For a rule without the option f, it depends on the topology (p2popt-swarm(5)), and is 1 until that is built.
- */
-P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
 
-/**
- * Get the weights that a swarm with the key tolerate gives to its sites. They follow the key rows, or else the shards
- * of a common file. Otherwise they are equal. The largest ones are cut, so that `tolerate` sites hold less than half.
- *
- * @param problem the function of one node, which knows the sizes of all shards. It may be NULL.
- * @param weights gets `nodes` numbers, which add up to 1.
- * @return P2P_OK; P2P_EINVAL: tolerate is 0, or the key rows has another length; P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes,
-                                     double *weights);
-
-/** Endpoint of a node, or NULL. */
-P2P_API const char *p2p_swarm_endpoint(const p2p_swarm *self, size_t rank);
-/** Z85 key of a node, or NULL. */
-P2P_API const char *p2p_swarm_public_key(const p2p_swarm *self, size_t rank);
 /** The key that a node signs with (p2p_identity_signing_key); needed for digest-every. P2P_EINVAL: no node, no key. */
 P2P_API p2p_status p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key);
-/** Z85 key that verifies the signatures of a node, or NULL. */
-P2P_API const char *p2p_swarm_signing_key(const p2p_swarm *self, size_t rank);
 /** Find the node that has a public key, such as that of the own p2p_identity. P2P_EREFUSED: there is none. */
 P2P_API p2p_status p2p_swarm_rank_of(const p2p_swarm *self, const char *public_key, size_t *rank);
 
@@ -97,16 +64,6 @@ enum { P2P_NAME_MAX = 64 };
  * @return P2P_OK; P2P_EINVAL: there is no such node, the name is invalid, or another node has it.
  */
 P2P_API p2p_status p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name);
-/** Name of a node, or NULL. */
-P2P_API const char *p2p_swarm_node_name(const p2p_swarm *self, size_t rank);
-
-/** The text of p2p_swarm_label. */
-typedef struct {
-    char s[P2P_NAME_MAX + 32];
-} p2p_node_label;
-
-/** The words for a node in messages: "node 2 (bonn)", or "node 2" if it has no name or self is NULL. */
-P2P_API p2p_node_label p2p_swarm_label(const p2p_swarm *self, size_t rank);
 
 /**
  * Check the description as a whole and build its topology (owned by self, the same at each call).

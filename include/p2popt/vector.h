@@ -19,6 +19,14 @@ typedef struct {
     p2p_dtype type;
 } p2p_view;
 
+/** A dense array, row-major, of one or two axes. cols is 1 for one axis. */
+typedef struct {
+    void *data; /* rows * cols entries, from malloc */
+    size_t rows, cols;
+    int axes; /* 1 or 2 */
+    p2p_dtype type;
+} p2p_array;
+
 /** A vector that is written: dim contiguous entries of type. Does not own data. */
 typedef struct {
     void *data;

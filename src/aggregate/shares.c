@@ -4,6 +4,7 @@
 #include "aggregate/ordering.h"
 
 #include <math.h>
+#include <p2popt/unstable/node_details.h>
 #include <stdio.h>
 
 /* ---- rules that give each row one coefficient */

@@ -4,6 +4,8 @@
 #include "base/host.h"
 
 #include <p2popt/node.h>
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/topology_details.h>
 
 #include <stdio.h>
 #include <stdlib.h>

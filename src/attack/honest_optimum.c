@@ -3,6 +3,7 @@
 #include "base/spec_name.h"
 
 #include <p2popt/objective.h>
+#include <p2popt/unstable/objective_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Whole arrays in .npy files. */
-#include <p2popt/array.h>
+#include <p2popt/unstable/array.h>
 
 #include "base/fail.h"
 #include "base/file.h"

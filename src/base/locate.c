@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include <p2popt/data.h>
+#include <p2popt/unstable/data_details.h>
 
 #include "base/fail.h"
 #include "base/os/os_process.h"

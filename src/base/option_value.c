@@ -9,7 +9,8 @@
 #include <errno.h>
 #include <float.h>
 #include <inttypes.h>
-#include <p2popt/suggestion.h>
+#include <p2popt/unstable/suggestion.h>
+#include <p2popt/unstable/units.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

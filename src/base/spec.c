@@ -5,7 +5,7 @@
 #include "base/option_value.h"
 #include "base/text.h"
 
-#include <p2popt/suggestion.h>
+#include <p2popt/unstable/suggestion.h>
 #include <string.h>
 
 /* A longer list of names would hide the rest of an error message. */

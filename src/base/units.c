@@ -8,6 +8,7 @@
 #include "base/host.h"
 
 #include <math.h>
+#include <p2popt/unstable/units.h>
 #include <string.h>
 #include <strings.h>
 

@@ -2,7 +2,7 @@
 #ifndef P2PI_UNITS_TEXT_H
 #define P2PI_UNITS_TEXT_H
 
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 
 /** As p2p_quantity_parse, but it sets no error. Returns 1 on success. */
 int p2pi_quantity_read(p2p_quantity kind, const char *text, double *value);

@@ -2,6 +2,8 @@
 
 #include "base/host.h"
 
+#include <p2popt/unstable/choice.h>
+
 enum { COMPLETE = 1, STAR = 2, EXPONENTIAL = 4, RING = 8, ONE_PEER = 16, GRAPHS = 5 };
 enum { HUB = COMPLETE | STAR, GOSSIP = COMPLETE | EXPONENTIAL | RING };
 static const char *const graphs[GRAPHS] = { "complete", "star", "exponential", "ring", "one-peer" };

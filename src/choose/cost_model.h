@@ -7,6 +7,8 @@
 
 #include "choose/situation.h"
 
+#include <p2popt/unstable/topology_details.h>
+
 /** All estimates are for this reduction of the error, so a run that resumes with another tolerance keeps its method. */
 #define P2PI_ESTIMATED_ERROR 1e-8
 

@@ -1,5 +1,6 @@
 #include "choose/ranking.h"
 
+#include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
 /* The connections of a complete graph grow with the square of its nodes. */

@@ -1,8 +1,9 @@
 #include "base/host.h"
 #include "base/sized.h"
 
-#include <p2popt/choice.h>
 #include <p2popt/method.h>
+#include <p2popt/unstable/choice.h>
+#include <p2popt/unstable/listing.h>
 #include <string.h>
 
 static const p2p_entry *

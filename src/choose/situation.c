@@ -9,7 +9,7 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
-#include <p2popt/statistics.h>
+#include <p2popt/unstable/statistics.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

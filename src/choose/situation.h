@@ -2,7 +2,8 @@
 #ifndef P2PI_SITUATION_H
 #define P2PI_SITUATION_H
 
-#include <p2popt/choice.h>
+#include <p2popt/unstable/choice.h>
+#include <p2popt/unstable/topology_details.h>
 
 enum {
     /* Demands. A candidate must accept all that the situation has. */

@@ -9,7 +9,8 @@
 
 #include <math.h>
 #include <p2popt/local.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/choice.h>
+#include <p2popt/unstable/units.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -3,6 +3,8 @@
 #include "base/text.h"
 #include "swarm/tolerate.h"
 
+#include <p2popt/unstable/choice.h>
+
 static p2p_status
 set_method(p2p_swarm *swarm, unsigned has, int complete)
 {

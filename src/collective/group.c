@@ -1,5 +1,7 @@
 #include "collective/group.h"
 
+#include <p2popt/unstable/topology_details.h>
+
 static p2pi_graph_kind
 graph_of(const p2p_topology *topology)
 {

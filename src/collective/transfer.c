@@ -3,6 +3,7 @@
 #include "collective/gossip_kernels.h"
 
 #include <math.h>
+#include <p2popt/unstable/compressor_frames.h>
 #include <string.h>
 
 static size_t

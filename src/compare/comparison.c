@@ -6,6 +6,7 @@
 #include "compare/grid_search.h"
 
 #include <math.h>
+#include <p2popt/unstable/comparison.h>
 
 /* A set has SET_SIZE consecutive seeds. Tuning takes its seeds from the first TUNING_SEEDS_MOST. */
 enum { SETS = 1000000, SET_SIZE = 1000, TUNING_SEEDS_MOST = 100, SEEDS_MOST = SET_SIZE - TUNING_SEEDS_MOST };

@@ -2,7 +2,7 @@
 #include "statistics/distributions.h"
 
 #include <math.h>
-#include <p2popt/comparison.h>
+#include <p2popt/unstable/comparison.h>
 
 /* The probabilities of a wrong result, on each side. */
 #define ERROR_RATE 0.025

@@ -3,7 +3,8 @@
 #include "base/host.h"
 #include "base/spec.h"
 
-#include <p2popt/comparison.h>
+#include <p2popt/unstable/comparison.h>
+#include <p2popt/unstable/listing.h>
 
 static const p2p_entry *
 method_at(size_t index)

@@ -1,5 +1,6 @@
 /* The public functions: checks that every compressor needs, made once, around a codec in an arena. */
 #include <p2popt/compressor.h>
+#include <p2popt/unstable/compressor_frames.h>
 
 #include "base/fail.h"
 #include "base/numeric/flush.h"

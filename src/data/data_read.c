@@ -11,6 +11,7 @@
 #include "data/schemas.h"
 #include "data/split.h"
 
+#include <p2popt/unstable/data_details.h>
 #include <string.h>
 
 static const p2p_shard all_rows = { sizeof(p2p_shard), 1, 0, NULL };

@@ -5,6 +5,7 @@
 #include "data/schemas.h"
 
 #include <math.h>
+#include <p2popt/unstable/data_details.h>
 #include <stdlib.h>
 #include <string.h>
 

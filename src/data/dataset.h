@@ -9,6 +9,7 @@
 #include "data/rows.h"
 
 #include <p2popt/data.h>
+#include <p2popt/unstable/validation.h>
 
 /** The column of the shard rule `column`. */
 typedef struct {

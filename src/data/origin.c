@@ -9,7 +9,8 @@
 
 #include <errno.h>
 #include <p2popt/data.h>
-#include <p2popt/suggestion.h>
+#include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/suggestion.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -1,6 +1,6 @@
 #include "data/passes.h"
 
-#include <p2popt/reading.h>
+#include <p2popt/unstable/reading.h>
 #include <stddef.h>
 
 static _Thread_local struct {

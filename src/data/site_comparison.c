@@ -7,7 +7,7 @@
 #include "data/profile_sum.h"
 
 #include <math.h>
-#include <p2popt/suggestion.h>
+#include <p2popt/unstable/suggestion.h>
 #include <stdlib.h>
 #include <string.h>
 

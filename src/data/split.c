@@ -4,6 +4,7 @@
 #include "base/fail.h"
 #include "data/partition.h"
 
+#include <p2popt/unstable/data_details.h>
 #include <stdlib.h>
 #include <string.h>
 

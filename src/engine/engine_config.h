@@ -8,6 +8,7 @@
 #include <p2popt/filter.h>
 #include <p2popt/method.h>
 #include <p2popt/topology.h>
+#include <p2popt/unstable/topology_details.h>
 
 /** A chunk stays in the cache between the passes of a method, and its header costs nothing. */
 enum { P2PI_CHUNK_BYTES = 1 << 20 };

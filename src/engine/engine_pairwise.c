@@ -3,6 +3,8 @@
 
 #include "base/fail.h"
 
+#include <p2popt/unstable/compressor_frames.h>
+
 static p2p_status
 read_vector(p2pi_engine *self, const uint8_t *bytes, size_t len)
 {

@@ -9,6 +9,7 @@
 #include "problem/problems.h"
 
 #include <math.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* The steps of a start: a key, a port, the settings of rank 0, the exchange of cards, and the nodes. */
 #include <p2popt/launch.h>
+#include <p2popt/unstable/swarm_details.h>
 
 #include "base/fail.h"
 #include "base/host.h"

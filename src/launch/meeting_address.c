@@ -5,7 +5,7 @@
 #include "meeting/secret_meeting.h"
 #include "meeting/ticket.h"
 
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 
 #include <netdb.h>
 #include <poll.h>

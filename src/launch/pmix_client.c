@@ -3,7 +3,7 @@
 
 #include "base/os/os_process.h"
 
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 
 #include <dlfcn.h>
 #include <pthread.h>

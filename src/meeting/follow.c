@@ -10,7 +10,8 @@
 #include "swarm/description.h"
 #include "transport/endpoint.h"
 
-#include <p2popt/units.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/units.h>
 #include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>

@@ -5,6 +5,7 @@
 #include "transport/endpoint.h"
 #include "transport/pair_secret.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -9,6 +9,7 @@
 #include "transport/endpoint.h"
 #include "transport/listener.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #include "meeting/own_card.h"
 #include "meeting/visit.h"
 
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>

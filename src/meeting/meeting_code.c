@@ -5,6 +5,7 @@
 #include "swarm/card_text.h"
 #include "swarm/description.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
 #include <string.h>
 

@@ -3,6 +3,8 @@
 #include "base/fail.h"
 #include "base/text.h"
 
+#include <p2popt/unstable/swarm_details.h>
+
 void
 p2pi_meeting_log(const p2p_meeting *meeting, int level, const char *format, ...)
 {

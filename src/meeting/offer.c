@@ -9,6 +9,8 @@
 #include "swarm/card_text.h"
 
 #include <errno.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -6,6 +6,7 @@
 #include "meeting/generation.h"
 #include "meeting/meeting_log.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -10,7 +10,8 @@
 #include "transport/host_name.h"
 
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/units.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include "transport/zmq/zmq_tunnel.h"
 
 #include <errno.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>

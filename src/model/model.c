@@ -12,6 +12,7 @@
 #include "statistics/term_table.h"
 
 #include <math.h>
+#include <p2popt/unstable/statistics.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

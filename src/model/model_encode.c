@@ -5,6 +5,8 @@
 #include "swarm/node_names.h"
 
 #include <math.h>
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "base/left_out.h"
 #include "model/model_point.h"
 
-#include <p2popt/statistics.h>
+#include <p2popt/unstable/statistics.h>
 
 static p2p_status
 left_out(const char *function)

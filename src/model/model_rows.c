@@ -4,6 +4,7 @@
 #include "model/model_state.h"
 
 #include <fnmatch.h>
+#include <p2popt/unstable/data_details.h>
 #include <stdio.h>
 #include <string.h>
 

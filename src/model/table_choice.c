@@ -8,7 +8,7 @@
 #include "data/table/column_verdict.h"
 #include "problem/problems.h"
 
-#include <p2popt/table.h>
+#include <p2popt/unstable/table.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

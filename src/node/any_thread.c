@@ -5,8 +5,10 @@
 #include "node/stepping.h"
 #include "swarm/description.h"
 
-#include <p2popt/statistics.h>
-#include <p2popt/validation.h>
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/statistics.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/validation.h>
 #include <string.h>
 
 void

@@ -10,6 +10,7 @@
 
 #include <limits.h>
 #include <math.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,6 @@
 /* Asks a running node for its health, from any machine that has a key of the swarm. */
 #include <p2popt/health.h>
+#include <p2popt/unstable/swarm_details.h>
 
 #include "base/fail.h"
 #include "base/host.h"

@@ -8,6 +8,7 @@
 #include "transport/endpoint.h"
 #include "transport/zmq/zmq_link.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>

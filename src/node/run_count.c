@@ -1,5 +1,6 @@
 #include "node/run_count.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>

@@ -10,7 +10,7 @@
 #include <limits.h>
 #include <math.h>
 #include <p2popt/pace.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 #include <stdio.h>
 
 /* Do one piece of work within a turn. `max_wait` and `due` are as in p2pi_drive_step. */

@@ -8,8 +8,9 @@
 #include "privacy/site_consent.h"
 #include "swarm/description.h"
 
-#include <p2popt/masks.h>
-#include <p2popt/privacy.h>
+#include <p2popt/unstable/masks.h>
+#include <p2popt/unstable/privacy.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 

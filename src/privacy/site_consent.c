@@ -1,6 +1,6 @@
 #include "privacy/site_consent.h"
 
-#include <p2popt/masks.h>
+#include <p2popt/unstable/masks.h>
 #include <stdio.h>
 #include <stdlib.h>
 

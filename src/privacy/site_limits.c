@@ -7,7 +7,8 @@
 #include "problem/problems.h"
 #include "swarm/description.h"
 
-#include <p2popt/masks.h>
+#include <p2popt/unstable/masks.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 
 typedef struct {

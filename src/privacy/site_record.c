@@ -6,7 +6,8 @@
 #include "wire/short_header.h"
 
 #include <errno.h>
-#include <p2popt/masks.h>
+#include <p2popt/unstable/masks.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <sys/stat.h>

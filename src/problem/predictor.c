@@ -3,6 +3,7 @@
 #include "base/fail.h"
 #include "data/dataset.h"
 
+#include <p2popt/unstable/array.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -7,6 +7,7 @@
 #include "base/spec.h"
 #include "data/table/auxiliary_columns.h"
 
+#include <p2popt/unstable/node_details.h>
 #include <stdlib.h>
 #include <sys/param.h>
 

@@ -2,6 +2,8 @@
 
 #include "engine/engine.h"
 
+#include <p2popt/unstable/topology_details.h>
+
 enum {
     CONDITION_MAX = 10000, /* of the surrogate: a trial is too short to distinguish larger ones */
     USUAL_LAG = 16         /* of a compressor without constants */

@@ -2,6 +2,8 @@
 
 #include "search/dry_run.h"
 
+#include <p2popt/unstable/topology_details.h>
+
 enum {
     PLAIN_DIM = 32,       /* of the surrogate, if nothing is compressed */
     COMPRESSED_DIM = 100, /* its least dimension otherwise, of which 1 % is an entry */

@@ -9,6 +9,7 @@
 #include "solve/objective_state.h"
 
 #include <p2popt/monitor.h>
+#include <p2popt/unstable/objective_details.h>
 
 #include <math.h>
 #include <stdlib.h>

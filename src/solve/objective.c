@@ -6,6 +6,9 @@
 #include "solve/double_vectors.h"
 
 #include <math.h>
+#include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/objective_details.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <stdlib.h>
 #include <string.h>
 

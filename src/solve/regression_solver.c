@@ -5,7 +5,7 @@
 #include "statistics/families.h"
 #include "statistics/pooled_fit.h"
 
-#include <p2popt/statistics.h>
+#include <p2popt/unstable/statistics.h>
 #include <stdlib.h>
 #include <string.h>
 

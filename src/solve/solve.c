@@ -9,7 +9,7 @@
 #include "solve/smooth_solver.h"
 
 #include <math.h>
-#include <p2popt/statistics.h>
+#include <p2popt/unstable/statistics.h>
 
 static p2p_status
 run_solver(p2p_objective *self, p2pi_solver_progress *progress, double *x)

@@ -2,6 +2,8 @@
 
 #include "statistics/fitter.h"
 
+#include <p2popt/unstable/data_details.h>
+
 /* A weight of a risk set or of a class is a quotient, whose numerator and denominator both change. */
 static const p2pi_model_family families[] = {
     [P2PI_LINEAR] = { "linear regression", NULL, "ridge", 0, 0 },

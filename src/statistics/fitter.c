@@ -17,7 +17,7 @@
 
 #include <float.h>
 #include <math.h>
-#include <p2popt/statistics.h>
+#include <p2popt/unstable/statistics.h>
 #include <string.h>
 
 /* Rounding can explain a smaller pivot, relative to its diagonal entry. The next sum measures it in the new basis. */

@@ -2,7 +2,7 @@
 #ifndef P2PI_TERM_NUMBERS_H
 #define P2PI_TERM_NUMBERS_H
 
-#include <p2popt/statistics.h>
+#include <p2popt/unstable/statistics.h>
 
 /** A number of a struct, with its name. A list ends with a NULL name. */
 typedef struct {

@@ -5,7 +5,7 @@
 #include "problem/problems.h"
 
 #include <jansson.h>
-#include <p2popt/statistics.h>
+#include <p2popt/unstable/statistics.h>
 
 /**
  * Make the table of a problem with p2pi_has_coefficient_table. Returns NULL without memory.

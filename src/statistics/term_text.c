@@ -6,6 +6,7 @@
 #include "statistics/term_numbers.h"
 
 #include <math.h>
+#include <p2popt/unstable/statistics.h>
 #include <string.h>
 
 enum { NAME_WIDTH_MAX = 40, NUMBER_WIDTH = 11, INTERVAL_WIDTH = 23 };

@@ -3,6 +3,7 @@
 #include "base/fail.h"
 #include "base/span.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <string.h>
 #include <zmq.h>

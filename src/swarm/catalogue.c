@@ -48,6 +48,25 @@ p2p_family_entry(p2p_family family, size_t index)
     return (unsigned)family < P2P_FAMILY_COUNT ? families[family].at(index) : NULL;
 }
 
+/* COLD and Dyna-COLD, the usual choices of the method auto, and the usual baselines. */
+const char *
+p2p_family_recommended(p2p_family family, size_t index)
+{
+    static const char *const methods[] = {
+        "cold",      "dyna-cold",    "acold",         "cold-vi", "dyna-cold-vi", "newton-tracking",
+        "choco",     "robust-choco", "robust-gossip", "admm",    "newton",       "diloco",
+        "local-sgd", "allreduce",    "dgd",           "gt",      "nids",         "opapc",
+        "gd",        "nesterov",     "extragradient",
+    };
+    static const char *const compressors[] = { "qinf", "topk", "randk", "sign", "identity" };
+
+    if (family == P2P_FAMILY_METHOD && index < sizeof methods / sizeof *methods)
+        return methods[index];
+    if (family == P2P_FAMILY_COMPRESSOR && index < sizeof compressors / sizeof *compressors)
+        return compressors[index];
+    return NULL;
+}
+
 /* Parse a spec. The caller frees *param, also after an error. */
 static p2p_status
 parse(p2p_family family, const char *spec, const p2p_entry **entry, void **param)

@@ -3,6 +3,7 @@
 #define P2PI_CATALOGUE_H
 
 #include <p2popt/method.h>
+#include <p2popt/unstable/listing.h>
 
 /** Check a spec "name:key=value,..." of a family. The error lists the allowed values. */
 p2p_status p2pi_catalogue_check(p2p_family family, const char *spec);

@@ -6,7 +6,9 @@
 #include "swarm/catalogue.h"
 
 #include <fnmatch.h>
-#include <p2popt/suggestion.h>
+#include <p2popt/unstable/listing.h>
+#include <p2popt/unstable/suggestion.h>
+#include <p2popt/unstable/units.h>
 #include <p2popt/vector.h>
 #include <stdio.h>
 #include <string.h>

@@ -5,6 +5,7 @@
 #include "transport/endpoint.h"
 #include "wire/hello.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -4,6 +4,7 @@
 
 #include <p2popt/swarm.h>
 #include <p2popt/topology.h>
+#include <p2popt/unstable/topology_details.h>
 
 #define P2PI_CUT_OFF UINT32_MAX
 

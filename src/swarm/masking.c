@@ -1,5 +1,5 @@
 /* The conditions for masks. The handshake compares all their inputs. */
-#include <p2popt/masks.h>
+#include <p2popt/unstable/masks.h>
 
 #include "base/spec_name.h"
 #include "swarm/catalogue.h"

@@ -1,6 +1,7 @@
 #include "swarm/node_names.h"
 
 #include <ctype.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,6 +8,7 @@
 #include <ctype.h>
 #include <dlfcn.h>
 #include <p2popt/plugin.h>
+#include <p2popt/unstable/listing.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,7 @@
 /* Reads and writes the file of a description. swarm_yaml.c has the parser. */
 #include <p2popt/swarm.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/units.h>
 
 #include "base/fail.h"
 #include "base/file.h"

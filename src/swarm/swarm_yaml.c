@@ -8,7 +8,8 @@
 #include "base/option_value.h"
 #include "swarm/description.h"
 
-#include <p2popt/suggestion.h>
+#include <p2popt/unstable/suggestion.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <string.h>
 #include <yaml.h>

@@ -4,6 +4,7 @@
 #include "swarm/description.h"
 #include "transport/endpoint.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <string.h>
 #include <sys/param.h>
 

@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "problem/problems.h"
 
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -7,6 +7,7 @@
 #include "base/fail.h"
 
 #include <p2popt/random.h>
+#include <p2popt/unstable/topology_details.h>
 
 #include <math.h>
 #include <stdlib.h>

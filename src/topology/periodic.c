@@ -9,6 +9,7 @@
 #include "base/fail.h"
 
 #include <math.h>
+#include <stdio.h>
 
 typedef struct {
     p2p_text files;

@@ -3,6 +3,7 @@
 #include "base/fail.h"
 
 #include <p2popt/random.h>
+#include <p2popt/unstable/topology_details.h>
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,6 +4,8 @@
 
 #include "base/sized.h"
 
+#include <p2popt/unstable/topology_details.h>
+
 /* If W changes, the long-run rate and a bound on I - W replace its eigenvalues. */
 static p2p_status
 measure_schedule(const p2p_topology *self, double *gap, double *beta)

@@ -4,6 +4,8 @@
 #include "base/file.h"
 #include "base/text.h"
 
+#include <p2popt/unstable/topology_details.h>
+
 /* Edges have directions, the same in every round. */
 static int
 is_directed(const p2p_topology *self)

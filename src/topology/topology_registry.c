@@ -7,6 +7,7 @@
 #include "base/fail.h"
 #include "base/text.h"
 
+#include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

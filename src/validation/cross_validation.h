@@ -8,7 +8,7 @@
 #ifndef P2PI_CROSS_VALIDATION_H
 #define P2PI_CROSS_VALIDATION_H
 
-#include <p2popt/validation.h>
+#include <p2popt/unstable/validation.h>
 
 typedef struct p2pi_cross_validation p2pi_cross_validation;
 

@@ -6,6 +6,7 @@
 #include "validation/score_bins.h"
 
 #include <math.h>
+#include <p2popt/unstable/array.h>
 #include <stdlib.h>
 
 enum { ROWS, LOSS, BINS }; /* entries of the sum */

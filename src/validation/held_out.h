@@ -2,7 +2,7 @@
 #ifndef P2PI_HELD_OUT_H
 #define P2PI_HELD_OUT_H
 
-#include <p2popt/validation.h>
+#include <p2popt/unstable/validation.h>
 
 /** The sum of the losses of the rows of a built-in problem. That of a regression model lacks the penalty. */
 double p2pi_loss_sum(p2p_problem *problem, const double *x);

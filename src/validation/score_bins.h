@@ -9,7 +9,7 @@
 #ifndef P2PI_SCORE_BINS_H
 #define P2PI_SCORE_BINS_H
 
-#include <p2popt/validation.h>
+#include <p2popt/unstable/validation.h>
 
 enum { P2PI_SCORE_BINS = 1000 }; /* of equal width, from 0 to 1 */
 

@@ -8,6 +8,7 @@
 
 #include <ctype.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

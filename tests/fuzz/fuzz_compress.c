@@ -12,6 +12,7 @@
 
 #include "compress/collective.h"
 
+#include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,6 +3,8 @@
 
 #include "topology/files/graph_files.h"
 
+#include <p2popt/unstable/topology_details.h>
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
 int

@@ -3,6 +3,7 @@
 #include "swarm/description.h"
 
 #include <p2popt/swarm.h>
+#include <p2popt/unstable/swarm_details.h>
 
 #include <stdio.h>
 #include <stdlib.h>

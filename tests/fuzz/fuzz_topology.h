@@ -3,6 +3,7 @@
 #define FUZZ_TOPOLOGY_H
 
 #include <p2popt/topology.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdint.h>
 
 #include "topology/edges.h"

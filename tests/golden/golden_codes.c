@@ -8,6 +8,7 @@
 #include "problem/random_network.h"
 
 #include <math.h>
+#include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,6 +6,7 @@
 #include "base/text.h"
 
 #include <math.h>
+#include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -10,6 +10,7 @@
 #include "method/method_family.h"
 
 #include <math.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

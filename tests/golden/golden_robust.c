@@ -10,6 +10,7 @@
 #include "base/text.h"
 
 #include <math.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

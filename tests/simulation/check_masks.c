@@ -9,7 +9,8 @@
 #include "wire/sum_message.h"
 
 #include <float.h>
-#include <p2popt/masks.h>
+#include <p2popt/unstable/masks.h>
+#include <p2popt/unstable/node_details.h>
 #include <sodium.h>
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
 
 #include "plan/step_model.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** A vector of normal numbers, on which all compressors are measured. */
 typedef struct {

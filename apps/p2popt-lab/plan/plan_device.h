@@ -4,7 +4,7 @@
 
 #include "plan/step_model.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 enum { DEVICE_COMPRESSORS_MOST = 32 };
 

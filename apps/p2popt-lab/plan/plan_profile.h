@@ -4,7 +4,7 @@
 
 #include "plan/step_model.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 enum { PROFILE_NAME_MOST = 32 };
 

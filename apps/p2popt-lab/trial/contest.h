@@ -6,7 +6,7 @@
 #include "trial/trial_measure.h"
 #include "trial/trial_pool.h"
 
-#include <p2popt/comparison.h>
+#include <p2popt/unstable/comparison.h>
 
 enum { CONTESTANTS_MOST = 16, CONTEST_POINTS_MOST = 300 };
 

@@ -2,7 +2,7 @@
 #ifndef COMPRESSOR_CLASS_H
 #define COMPRESSOR_CLASS_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <stddef.h>
 
 /** "unbiased (omega 1.25), sparse, random", or without the numbers; "none of the classes". */

@@ -2,7 +2,7 @@
 #ifndef FRAME_FILE_H
 #define FRAME_FILE_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** Write the bytes; the file appears whole or not at all. P2P_EIO. */
 p2p_status frame_file_write(const char *path, const uint8_t *bytes, size_t len);

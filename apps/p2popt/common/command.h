@@ -5,7 +5,7 @@
 #include "common/command_table.h"
 
 #include <getopt.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** Exit statuses of the tool. */
 enum { EXIT_OK = 0, EXIT_RUN = 1, EXIT_USAGE = 2 };

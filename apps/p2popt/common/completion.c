@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <p2popt/option.h>
+#include <p2popt/unstable/listing.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>

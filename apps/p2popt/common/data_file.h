@@ -2,7 +2,7 @@
 #ifndef P2POPT_DATA_FILE_H
 #define P2POPT_DATA_FILE_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** Read all rows, for p2p_data_split with this rule. The first call reports the interpretation of a table. */
 p2p_status data_file_read(p2p_data **out, const char *path, const char *rule);

@@ -2,7 +2,7 @@
 #ifndef JOB_H
 #define JOB_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <stdio.h>
 #include <sys/types.h>
 

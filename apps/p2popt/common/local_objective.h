@@ -2,7 +2,7 @@
 #ifndef LOCAL_OBJECTIVE_H
 #define LOCAL_OBJECTIVE_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** Read the data of a swarm description once, and print advice about them. is_byzantine: nodes to exclude. */
 p2p_status local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes,

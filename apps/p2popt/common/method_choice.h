@@ -4,7 +4,7 @@
 
 #include "common/swarm_arguments.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
 

@@ -2,7 +2,7 @@
 #ifndef PLOT_H
 #define PLOT_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** A value y and its range. */
 typedef struct {

@@ -5,7 +5,7 @@
 #include "common/terminal.h"
 
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef DEMO_RUN_H
 #define DEMO_RUN_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 enum { DEMO_LINE_SIZE = 512, DEMO_RUNS_AT_ONCE = 2 };
 

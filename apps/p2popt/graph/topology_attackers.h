@@ -2,7 +2,7 @@
 #ifndef TOPOLOGY_ATTACKERS_H
 #define TOPOLOGY_ATTACKERS_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /**
  * Print the effect of `attackers` Byzantine nodes at the worst places.

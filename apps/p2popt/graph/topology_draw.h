@@ -2,7 +2,7 @@
 #ifndef TOPOLOGY_DRAW_H
 #define TOPOLOGY_DRAW_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** Layout programs that may be asked for, ended by NULL. */
 extern const char *const topology_draw_engines[];

@@ -2,7 +2,7 @@
 #ifndef EARLIER_RESULT_H
 #define EARLIER_RESULT_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** Move the result of a rank, if the folder has one, to the first free folder earlier-N in it. Prints a notice. P2P_EIO. */
 p2p_status earlier_result_keep(const char *folder, size_t rank);

@@ -2,7 +2,7 @@
 #ifndef HOST_LIST_H
 #define HOST_LIST_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 enum { HOSTS_MAX = 1024, HOST_SIZE = 244 };
 

@@ -26,7 +26,7 @@
 #include "web/swarm_poll.h"
 
 #include <math.h>
-#include <p2popt/masks.h>
+#include <p2popt/unstable/masks.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>

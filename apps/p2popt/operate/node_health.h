@@ -3,7 +3,7 @@
 #define NODE_HEALTH_H
 
 #include <jansson.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** The object that `p2popt status --json` prints; NULL without memory. */
 json_t *node_health_json(p2p_node *node, const p2p_swarm *swarm);

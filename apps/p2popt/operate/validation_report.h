@@ -2,7 +2,7 @@
 #ifndef VALIDATION_REPORT_H
 #define VALIDATION_REPORT_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <stdio.h>
 
 /** validation may be NULL. */

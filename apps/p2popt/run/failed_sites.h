@@ -3,7 +3,7 @@
 #define FAILED_SITES_H
 
 #include <jansson.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 #define ALLOW_MISSING_OPTION(opt)                                                                                    \
     {                                                                                                                \

@@ -2,7 +2,7 @@
 #ifndef FOLDER_LOCK_H
 #define FOLDER_LOCK_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 enum { ALL_RANKS = -1 };
 

@@ -4,7 +4,7 @@
 
 #include "run/time_estimate.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 typedef struct {
     time_estimate estimate;

@@ -2,7 +2,7 @@
 #ifndef REPORT_PIPE_H
 #define REPORT_PIPE_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <sys/types.h>
 
 /* Both ends are one program, so records are structs as they lie in memory: a head, then length bytes. */

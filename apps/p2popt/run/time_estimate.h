@@ -2,7 +2,7 @@
 #ifndef TIME_ESTIMATE_H
 #define TIME_ESTIMATE_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 typedef struct {
     double left, round_time; /* the results at the last report, in seconds; NaN: unknown */

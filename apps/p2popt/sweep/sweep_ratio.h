@@ -2,7 +2,7 @@
 #ifndef SWEEP_RATIO_H
 #define SWEEP_RATIO_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 enum { RATIO_TEXT = 256 };
 

@@ -7,7 +7,7 @@
 #ifndef SWEEP_TABLE_H
 #define SWEEP_TABLE_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 typedef struct {
     const char *path;

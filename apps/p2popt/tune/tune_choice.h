@@ -2,7 +2,7 @@
 #ifndef TUNE_CHOICE_H
 #define TUNE_CHOICE_H
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 /** An empty text keeps the value of the request. */
 typedef struct {

@@ -3,7 +3,7 @@
 #define SWARM_VIEW_H
 
 #include <jansson.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 typedef struct swarm_view swarm_view;
 

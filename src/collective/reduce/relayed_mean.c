@@ -2,6 +2,7 @@
 
 #include "compress/coding/varint.h"
 
+#include <p2popt/unstable/compressor_frames.h>
 #include <string.h>
 
 struct p2pi_relay {

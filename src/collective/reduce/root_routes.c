@@ -5,6 +5,7 @@
 #include "collective/reduce/relayed_mean.h"
 
 #include <p2popt/random.h>
+#include <p2popt/unstable/compressor_frames.h>
 
 enum { REPLY_STREAM = 64 };
 

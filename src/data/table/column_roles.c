@@ -4,7 +4,7 @@
 #include "base/token.h"
 #include "data/table/cells.h"
 
-#include <p2popt/suggestion.h>
+#include <p2popt/unstable/suggestion.h>
 #include <stdio.h>
 #include <string.h>
 

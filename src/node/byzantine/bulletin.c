@@ -3,6 +3,7 @@
 #include "base/cursor.h"
 #include "base/fail.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
 #include <string.h>
 #include <zmq.h>

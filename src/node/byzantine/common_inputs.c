@@ -4,6 +4,7 @@
 #include "node/core/quorum.h"
 
 #include <math.h>
+#include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
 enum { VOTE, ECHO, KING, WAVES_OF_PHASE };

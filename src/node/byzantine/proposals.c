@@ -5,6 +5,7 @@
 #include "node/core/quorum.h"
 
 #include <math.h>
+#include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
 static const double retry = 0.5; /* seconds after which a wave is repeated */

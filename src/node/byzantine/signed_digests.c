@@ -5,6 +5,7 @@
 #include "node/core/quorum.h"
 #include "swarm/description.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <string.h>
 #include <zmq.h>
 

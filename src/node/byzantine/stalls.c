@@ -3,7 +3,7 @@
 #include "node/core/quorum.h"
 
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 
 /* All times are in timeouts. */
 static const double drop_debt = 1.5, max_debt = 4;

@@ -13,6 +13,7 @@
 #define P2PI_NODE_STATE_H
 
 #include <p2popt/node.h>
+#include <p2popt/unstable/swarm_details.h>
 
 #include "base/arena.h"
 #include "swarm/description.h"

@@ -3,7 +3,7 @@
 #include "base/decimal.h"
 
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 #include <stdarg.h>
 
 _Static_assert(P2PI_KIND_END <= 64, "p2pi_node_state.ignored has one bit for each kind");

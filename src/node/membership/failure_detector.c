@@ -4,7 +4,7 @@
 #include "node/membership/deadline.h"
 
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 
 typedef struct {
     int received; /* since the last tick */

@@ -14,6 +14,8 @@
 #include "swarm/granularity.h"
 #include "swarm/plugins.h"
 
+#include <p2popt/unstable/listing.h>
+#include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
 /* The layers are not known before the sites have pooled their columns. */

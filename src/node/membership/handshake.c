@@ -6,7 +6,8 @@
 
 #include <limits.h>
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/units.h>
 #include <stdio.h>
 #include <string.h>
 

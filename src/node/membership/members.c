@@ -3,7 +3,7 @@
 #include "base/text.h"
 
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 #include <stdio.h>
 
 enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };

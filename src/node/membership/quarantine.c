@@ -1,7 +1,8 @@
 #include "node/membership/quarantine.h"
 
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/topology_details.h>
+#include <p2popt/unstable/units.h>
 #include <stdio.h>
 
 enum {

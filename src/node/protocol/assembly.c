@@ -15,7 +15,7 @@
 
 #include <math.h>
 #include <p2popt/local.h>
-#include <p2popt/masks.h>
+#include <p2popt/unstable/masks.h>
 #include <stdlib.h>
 
 /* Words of an entry of a sum until the columns are known. They reach from 1e-88 to 1e88. */

@@ -69,6 +69,8 @@
 #include "privacy/site_limits.h"
 #include "validation/cross_validation.h"
 
+#include <p2popt/unstable/validation.h>
+
 typedef enum {
     P2PI_BETWEEN,   /* two rounds */
     P2PI_RESTORING, /* the round waits for the states of neighbours that rejoin */

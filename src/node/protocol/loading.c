@@ -10,6 +10,7 @@
 #include "problem/problems.h"
 
 #include <math.h>
+#include <p2popt/unstable/validation.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -11,7 +11,7 @@
 #include "node/protocol/summaries.h"
 
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 
 /* Seconds of silence after which the run no longer waits for a site. */
 static double

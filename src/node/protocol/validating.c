@@ -5,6 +5,7 @@
 #include "node/protocol/recording.h"
 #include "validation/held_out.h"
 
+#include <p2popt/unstable/validation.h>
 #include <stdlib.h>
 
 /* ---- folds */

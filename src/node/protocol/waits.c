@@ -6,7 +6,7 @@
 #include "node/protocol/requests.h"
 
 #include <math.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 
 /* Returns 1 if the node waits for this neighbour. */
 typedef int awaits_fn(const p2pi_machine *self, size_t i);

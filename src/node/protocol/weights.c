@@ -7,6 +7,8 @@
 #include "problem/problems.h"
 #include "swarm/tolerate.h"
 
+#include <p2popt/unstable/swarm_details.h>
+
 static const double row_margin = 1.25; /* factor by which a table may differ from its stated rows without a warning */
 
 /* ---- the key tolerate */

@@ -3,6 +3,7 @@
 #include "base/sized.h"
 
 #include <math.h>
+#include <p2popt/unstable/node_details.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>

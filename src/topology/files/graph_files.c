@@ -8,9 +8,10 @@
 #include "base/text.h"
 
 #include <math.h>
-#include <p2popt/array.h>
 #include <p2popt/data.h>
-#include <p2popt/suggestion.h>
+#include <p2popt/unstable/array.h>
+#include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/suggestion.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

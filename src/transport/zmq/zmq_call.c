@@ -4,7 +4,7 @@
 #include "base/fail.h"
 #include "transport/zmq/zmq_socket.h"
 
-#include <p2popt/units.h>
+#include <p2popt/unstable/units.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* The automatic choice and the candidates, as a program calls them. */
 #include "runner.h"
 
-#include <p2popt.h>
-#include <p2popt/masks.h>
+#include <p2popt/unstable/all.h>
+#include <p2popt/unstable/masks.h>
 #include <stdio.h>
 #include <string.h>
 

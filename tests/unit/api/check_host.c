@@ -2,6 +2,7 @@
 #include "programs.h"
 
 #include <dirent.h>
+#include <p2popt/unstable/listing.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>

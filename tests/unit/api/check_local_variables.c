@@ -1,7 +1,7 @@
 /* The interface of a node with local variables. python/tests/test_local_swarms.py tests the solutions. */
 #include "runner.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 enum { DIM = 3 };
 static const double share[] = { 1 };

@@ -1,6 +1,10 @@
 /* Each mistake of a program returns a status with a message. */
 #include "programs.h"
 
+#include <p2popt/unstable/comparison.h>
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/swarm_details.h>
+
 #define ck_null(call) ck_fails(call, P2P_EINVAL, "NULL")
 
 static program *const p = programs;

@@ -1,6 +1,7 @@
 /* Programs that compute their gradients in their own loop. */
 #include "programs.h"
 
+#include <p2popt/unstable/listing.h>
 #include <poll.h>
 #include <pthread.h>
 

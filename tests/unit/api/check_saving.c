@@ -1,6 +1,7 @@
 /* A program saves its node while it waits for a gradient, and resumes from this file. */
 #include "programs.h"
 
+#include <p2popt/unstable/listing.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>

@@ -5,7 +5,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 enum { NODES = 3, LAYERS = 3, WIDTH = 8, DIM = LAYERS * WIDTH };
 

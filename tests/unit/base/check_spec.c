@@ -2,7 +2,7 @@
 #include "base/spec.h"
 #include "runner.h"
 
-#include <p2popt/suggestion.h>
+#include <p2popt/unstable/suggestion.h>
 #include <string.h>
 
 typedef struct {

@@ -4,7 +4,9 @@
 
 #include <math.h>
 #include <p2popt/swarm.h>
-#include <p2popt/units.h>
+#include <p2popt/unstable/listing.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/units.h>
 #include <string.h>
 
 typedef struct {

@@ -9,6 +9,7 @@
 
 #include <p2popt/compressor.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/compressor_frames.h>
 
 enum { D = 300, CAP = 1 << 16 };
 

@@ -3,6 +3,7 @@
 
 #include <math.h>
 #include <p2popt/plugin.h>
+#include <p2popt/unstable/compressor_frames.h>
 #include <string.h>
 
 Suite *own_compressor_suite(void);

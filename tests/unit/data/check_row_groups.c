@@ -6,6 +6,7 @@
 
 #include <p2popt/node.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/validation.h>
 #include <stdio.h>
 
 enum { ROWS = 200, FOLDS = 5, LEAST = 3, COLUMNS = 4, VALUES = 4 };

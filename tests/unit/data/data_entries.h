@@ -6,7 +6,7 @@
 #include "data/dataset.h"
 #include "runner.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 static inline p2p_data *
 read_data(const char *path)

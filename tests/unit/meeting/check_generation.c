@@ -4,6 +4,7 @@
 #include "transport/listener.h"
 
 #include <p2popt/meeting.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "method/method_family.h"
 #include "trial.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 
 #include <malloc.h>
 #include <math.h>

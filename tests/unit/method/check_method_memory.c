@@ -10,6 +10,7 @@
 
 #include <p2popt/local.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -7,6 +7,7 @@
 
 #include <math.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/node_details.h>
 #include <stdlib.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })

@@ -7,6 +7,7 @@
 #include "wire/header.h"
 
 #include <math.h>
+#include <p2popt/unstable/data_details.h>
 #include <stdio.h>
 
 #define COUNT(array) ((int)(sizeof array / sizeof *array))

@@ -1,6 +1,8 @@
 /* A program with a user interface takes the locale of its user: no spec, file or result depends on it. */
 #include "swarms.h"
 
+#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -4,6 +4,8 @@
 #include "swarm/description.h"
 
 #include <p2popt/swarm.h>
+#include <p2popt/unstable/listing.h>
+#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>

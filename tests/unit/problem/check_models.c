@@ -4,7 +4,7 @@
 #include "data/dataset.h"
 
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <stdlib.h>
 
 enum { ROWS = 23, FEATURES = 7, MOST = 64 };

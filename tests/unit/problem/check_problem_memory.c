@@ -5,7 +5,7 @@
 #include "failing_memory.h"
 #include "runner.h"
 
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <stdlib.h>
 
 enum { NODES = 3, ROWS = 12 };
@@ -136,21 +136,11 @@ static const struct {
     const char *name;
     p2p_status (*call)(void);
 } calls[] = {
-    { "libsvm", read_libsvm },
-    { "csv", read_csv },
-    { "own csv", read_own },
-    { "npy", read_npy },
-    { "array", read_array },
-    { "split", split },
-    { "dense", copy_dense },
-    { "logistic", open_logistic },
-    { "softmax", open_softmax },
-    { "mlp", open_mlp },
-    { "tiny-gan", open_tiny_gan },
-    { "quadratic", open_quadratic },
-    { "callback", open_callback },
-    { "constants", constants },
-    { "gradient check", check_gradient },
+    { "libsvm", read_libsvm },     { "csv", read_csv },           { "own csv", read_own },
+    { "npy", read_npy },           { "array", read_array },       { "split", split },
+    { "dense", copy_dense },       { "logistic", open_logistic }, { "softmax", open_softmax },
+    { "mlp", open_mlp },           { "tiny-gan", open_tiny_gan }, { "quadratic", open_quadratic },
+    { "callback", open_callback }, { "constants", constants },    { "gradient check", check_gradient },
 };
 
 static void

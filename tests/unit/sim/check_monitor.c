@@ -3,6 +3,8 @@
 
 #include <math.h>
 #include <p2popt/monitor.h>
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/objective_details.h>
 
 enum { NODES = 3, DIM = 2 };
 

@@ -3,7 +3,9 @@
 #include "solve/objective_state.h"
 
 #include <math.h>
-#include <p2popt/array.h>
+#include <p2popt/unstable/array.h>
+#include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/objective_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "statistics/pooled_fit.h"
 
 #include <math.h>
-#include <p2popt.h>
+#include <p2popt/unstable/all.h>
 #include <stdio.h>
 
 /* ---- distributions. The expected values are from pt, qt and qnorm of R 4.2 */

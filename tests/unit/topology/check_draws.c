@@ -4,6 +4,7 @@
 #include "topology/draws.h"
 
 #include <math.h>
+#include <p2popt/unstable/topology_details.h>
 
 static p2p_topology *
 draw(const char *spec, size_t nodes, uint64_t seed)

@@ -4,7 +4,8 @@
 #include "base/file.h"
 #include "topology/files/graph_files.h"
 
-#include <p2popt/array.h>
+#include <p2popt/unstable/array.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
 #include <unistd.h>
 

@@ -3,6 +3,8 @@
 
 #include "topology/generator.h"
 
+#include <p2popt/unstable/topology_details.h>
+
 static const struct {
     const char *spec;
     size_t nodes;

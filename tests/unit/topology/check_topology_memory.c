@@ -6,6 +6,7 @@
 #include "runner.h"
 
 #include <p2popt/topology.h>
+#include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
 #include <unistd.h>
 

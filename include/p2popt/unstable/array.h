@@ -10,14 +10,6 @@
 extern "C" {
 #endif
 
-/** A dense array, row-major, of one or two axes. cols is 1 for one axis. */
-typedef struct {
-    void *data; /* rows * cols entries, from malloc */
-    size_t rows, cols;
-    int axes; /* 1 or 2 */
-    p2p_dtype type;
-} p2p_array;
-
 /**
  * Read a .npy file: versions 1 to 3, one or two axes, C or Fortran order. float16 and float32 become P2P_F32.
  * float64, integers and booleans become P2P_F64.

@@ -1,0 +1,45 @@
+/* Facts about nodes and their problems, for reports. */
+#ifndef P2POPT_NODE_DETAILS_H
+#define P2POPT_NODE_DETAILS_H
+
+#include <p2popt/health.h>
+#include <p2popt/node.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/**
+ * Find the Byzantine nodes of a test: "ATTACK[:OPTIONS]@NODES", such as "sign-flip:scale=5@3,5-7".
+ *
+ * A Byzantine node follows the protocol, but an attack of p2popt-aggregators(7) changes its vectors, data or bytes. Its
+ * failure is not a failure of the run. In p2p_swarm_run, attacks see the current vectors of the honest nodes. A single
+ * node uses the earlier vectors of its neighbours. For p2p_node_new, a text without "@NODES" means that node.
+ *
+ * @param is_byzantine set to 1 for Byzantine nodes, else to 0; space for nodes entries.
+ * @return P2P_OK; P2P_EPARSE (unknown attack or option, no nodes); P2P_EINVAL (no such node; half of them or more);
+ *         P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_byzantine_nodes(const char *text, size_t nodes, unsigned char *is_byzantine);
+
+/**
+ * The rows that the node has read, or NULL. They belong to the node.
+ *
+ * With shard=own, the rows and the dimension exist only after the sites have agreed on their columns. The schema then
+ * describes all sites. Its site_rows change when a site joins, so read them only while the node does not step.
+ */
+P2P_API const p2p_data *p2p_node_data(const p2p_node *self);
+
+/** Returns 1 if the share of a site is below a tenth of its weight. text is then set to a warning, cut at cap. */
+P2P_API int p2p_share_warning(const p2p_site_share *site, char *text, size_t cap);
+
+/** Returns the name of a state: "connecting", "live", "absent", "refused", "gone". */
+P2P_API const char *p2p_neighbour_state_name(p2p_neighbour_state state);
+
+/** One line on how a classifier reads the labels, such as its positive class. "": it takes them as they are. */
+P2P_API const char *p2p_problem_notice(const p2p_problem *self);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

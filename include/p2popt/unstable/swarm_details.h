@@ -1,0 +1,63 @@
+/* The text of a swarm description, its nodes, and the weights of its sites. */
+#ifndef P2POPT_SWARM_DETAILS_H
+#define P2POPT_SWARM_DETAILS_H
+
+#include <p2popt/swarm.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** Write the description with a comment on every key; the file appears whole or not at all. */
+P2P_API p2p_status p2p_swarm_write(const p2p_swarm *self, const char *path);
+
+/** The text that p2p_swarm_write writes. The caller frees it. P2P_EINVAL: a node has no endpoint; P2P_ENOMEM. */
+P2P_API p2p_status p2p_swarm_to_text(const p2p_swarm *self, char **text);
+
+/** A new description with the keys of another one, and without nodes. It can be changed. P2P_ENOMEM. */
+P2P_API p2p_status p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from);
+
+/** The keys of a description (method, compressor, topology, rounds, ...), with types, defaults, ranges, help. */
+P2P_API const p2p_option *p2p_swarm_options(void);
+
+/**
+ * Number f of Byzantine nodes that the aggregator tolerates. It is 0 for the mean, and without memory.
+ * For a rule without the option f, it depends on the topology (p2popt-swarm(5)), and is 1 until that is built.
+ */
+P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
+
+/**
+ * Get the weights that a swarm with the key tolerate gives to its sites. They follow the key rows, or else the shards
+ * of a common file. Otherwise they are equal. The largest ones are cut, so that `tolerate` sites hold less than half.
+ *
+ * @param problem the function of one node, which knows the sizes of all shards. It may be NULL.
+ * @param weights gets `nodes` numbers, which add up to 1.
+ * @return P2P_OK; P2P_EINVAL: tolerate is 0, or the key rows has another length; P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes,
+                                     double *weights);
+
+/** Endpoint of a node, or NULL. */
+P2P_API const char *p2p_swarm_endpoint(const p2p_swarm *self, size_t rank);
+
+/** Z85 key of a node, or NULL. */
+P2P_API const char *p2p_swarm_public_key(const p2p_swarm *self, size_t rank);
+
+/** Z85 key that verifies the signatures of a node, or NULL. */
+P2P_API const char *p2p_swarm_signing_key(const p2p_swarm *self, size_t rank);
+
+/** Name of a node, or NULL. */
+P2P_API const char *p2p_swarm_node_name(const p2p_swarm *self, size_t rank);
+
+/** The text of p2p_swarm_label. */
+typedef struct {
+    char s[P2P_NAME_MAX + 32];
+} p2p_node_label;
+
+/** The words for a node in messages: "node 2 (bonn)", or "node 2" if it has no name or self is NULL. */
+P2P_API p2p_node_label p2p_swarm_label(const p2p_swarm *self, size_t rank);
+
+#ifdef __cplusplus
+}
+#endif
+#endif
