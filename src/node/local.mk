@@ -12,12 +12,10 @@ libcore_la_SOURCES += \
 	%D%/turns.c %D%/turns.h \
 	%D%/agreement/attachments.c %D%/agreement/attachments.h \
 	%D%/agreement/check_schedule.c %D%/agreement/check_schedule.h \
-	%D%/agreement/column_statistics.c %D%/agreement/column_statistics.h \
 	%D%/agreement/means.c %D%/agreement/means.h \
 	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \
 	%D%/agreement/optimality.c %D%/agreement/optimality.h \
 	%D%/agreement/option_changes.c %D%/agreement/option_changes.h \
-	%D%/agreement/roll_call.c %D%/agreement/roll_call.h \
 	%D%/agreement/roster.c %D%/agreement/roster.h \
 	%D%/agreement/start_values.c %D%/agreement/start_values.h \
 	%D%/agreement/stop_notice.c %D%/agreement/stop_notice.h \
@@ -32,7 +30,6 @@ libcore_la_SOURCES += \
 	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \
 	%D%/byzantine/phase_king.c %D%/byzantine/phase_king.h \
 	%D%/byzantine/proposals.c %D%/byzantine/proposals.h \
-	%D%/byzantine/robust_columns.c %D%/byzantine/robust_columns.h \
 	%D%/byzantine/shortage.c %D%/byzantine/shortage.h \
 	%D%/byzantine/signed_digests.c %D%/byzantine/signed_digests.h \
 	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
@@ -61,8 +58,6 @@ libcore_la_SOURCES += \
 	%D%/protocol/components.h \
 	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/engine_setup.c %D%/protocol/engine_setup.h \
-	%D%/protocol/guarding.c %D%/protocol/guarding.h \
-	%D%/protocol/loading.c %D%/protocol/loading.h \
 	%D%/protocol/machine.h \
 	%D%/protocol/masked_mode.c %D%/protocol/masked_mode.h \
 	%D%/protocol/masked_start.c %D%/protocol/masked_start.h \
@@ -79,15 +74,20 @@ libcore_la_SOURCES += \
 	%D%/protocol/summaries.c %D%/protocol/summaries.h %D%/protocol/summary.h \
 	%D%/protocol/synchronous_mode.c \
 	%D%/protocol/verdict.c %D%/protocol/verdict.h \
-	%D%/protocol/validating.c %D%/protocol/validating.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/protocol/ticks.c \
-	%D%/protocol/weights.c %D%/protocol/weights.h \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
 	%D%/state/checkpoints.c %D%/state/checkpoints.h \
 	%D%/state/health_record.c %D%/state/health_record.h \
 	%D%/state/work_clock.c %D%/state/work_clock.h \
-	%D%/state/rows_digest.c %D%/state/rows_digest.h
+	%D%/tables/column_statistics.c %D%/tables/column_statistics.h \
+	%D%/tables/guarding.c %D%/tables/guarding.h \
+	%D%/tables/loading.c %D%/tables/loading.h \
+	%D%/tables/robust_columns.c %D%/tables/robust_columns.h \
+	%D%/tables/roll_call.c %D%/tables/roll_call.h \
+	%D%/tables/rows_digest.c %D%/tables/rows_digest.h \
+	%D%/tables/validating.c %D%/tables/validating.h \
+	%D%/tables/weights.c %D%/tables/weights.h
 
 if WITH_FORMATS
 libcore_la_SOURCES += %D%/core/zstd_payload.c

@@ -101,7 +101,7 @@ typedef struct {
     double now;
     p2pi_phase phase;
     uint32_t round;     /* number of complete rounds, and of the current round */
-    double mean_weight; /* of the f_i of the nodes in reach (protocol/weights.h) */
+    double mean_weight; /* of the f_i of the nodes in reach (tables/weights.h) */
 
     /* written by one component each */
     const p2pi_edge_state *edges; /* members.c */

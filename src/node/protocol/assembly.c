@@ -6,10 +6,10 @@
 #include "base/sized.h"
 #include "node/membership/fingerprint.h"
 #include "node/protocol/engine_setup.h"
-#include "node/protocol/loading.h"
 #include "node/protocol/masked_start.h"
 #include "node/protocol/message_kinds.h"
 #include "node/protocol/recording.h"
+#include "node/tables/loading.h"
 #include "problem/problems.h"
 #include "swarm/thread_count.h"
 

@@ -1,7 +1,7 @@
 #include "node/protocol/changes.h"
 
 #include "node/protocol/ending.h"
-#include "node/protocol/weights.h"
+#include "node/tables/weights.h"
 
 #include <stdio.h>
 

@@ -2,9 +2,9 @@
 
 #include "base/fail.h"
 #include "base/spec.h"
-#include "node/protocol/loading.h"
 #include "node/protocol/start_model.h"
 #include "node/protocol/summaries.h"
+#include "node/tables/loading.h"
 #include "search/search.h"
 #include "swarm/catalogue.h"
 #include "swarm/granularity.h"

@@ -7,10 +7,10 @@
 #include "data/site_comparison.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/engine_setup.h"
-#include "node/protocol/loading.h"
 #include "node/protocol/rounds.h"
 #include "node/protocol/summaries.h"
-#include "node/state/rows_digest.h"
+#include "node/tables/loading.h"
+#include "node/tables/rows_digest.h"
 #include "problem/problems.h"
 
 #include <string.h>

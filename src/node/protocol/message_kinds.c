@@ -11,7 +11,7 @@
 #include "node/protocol/start_model.h"
 #include "node/protocol/starting.h"
 #include "node/protocol/summaries.h"
-#include "node/protocol/weights.h"
+#include "node/tables/weights.h"
 
 /* ---- handshakes */
 

@@ -8,7 +8,7 @@
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
-#include "node/protocol/weights.h"
+#include "node/tables/weights.h"
 #include "swarm/granularity.h"
 
 #include <math.h>

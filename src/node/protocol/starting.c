@@ -4,12 +4,12 @@
 #include "base/spec.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/engine_setup.h"
-#include "node/protocol/loading.h"
 #include "node/protocol/masked_start.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/rounds.h"
 #include "node/protocol/start_model.h"
 #include "node/protocol/summaries.h"
+#include "node/tables/loading.h"
 #include "problem/problems.h"
 
 #include <math.h>

@@ -3,7 +3,7 @@
 #include "base/fail.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/start_model.h"
-#include "node/protocol/validating.h"
+#include "node/tables/validating.h"
 
 #include <stdlib.h>
 #include <sys/param.h>

@@ -3,12 +3,12 @@
 #include "node/membership/fingerprint.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
-#include "node/protocol/loading.h"
 #include "node/protocol/masked_mode.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/starting.h"
 #include "node/protocol/waits.h"
+#include "node/tables/loading.h"
 
 #include <math.h>
 

@@ -10,7 +10,7 @@
 #define P2PI_CHECKPOINTS_H
 
 #include "node/core/node_state.h"
-#include "node/state/rows_digest.h"
+#include "node/tables/rows_digest.h"
 
 typedef struct p2pi_checkpoints p2pi_checkpoints;
 

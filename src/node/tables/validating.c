@@ -1,8 +1,8 @@
-#include "node/protocol/validating.h"
+#include "node/tables/validating.h"
 
 #include "base/fail.h"
-#include "node/protocol/loading.h"
 #include "node/protocol/recording.h"
+#include "node/tables/loading.h"
 #include "validation/held_out.h"
 
 #include <p2popt/unstable/validation.h>

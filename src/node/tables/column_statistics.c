@@ -1,11 +1,11 @@
-#include "node/agreement/column_statistics.h"
+#include "node/tables/column_statistics.h"
 
 #include "base/fail.h"
 #include "data/profile_bytes.h"
 #include "data/profile_sum.h"
 #include "data/site_comparison.h"
 #include "node/agreement/tree_reduce.h"
-#include "node/byzantine/robust_columns.h"
+#include "node/tables/robust_columns.h"
 
 #include <math.h>
 #include <stdio.h>

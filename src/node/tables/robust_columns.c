@@ -1,4 +1,4 @@
-#include "node/byzantine/robust_columns.h"
+#include "node/tables/robust_columns.h"
 
 #include "base/fail.h"
 #include "data/profile_bytes.h"

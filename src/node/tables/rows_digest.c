@@ -1,4 +1,4 @@
-#include "node/state/rows_digest.h"
+#include "node/tables/rows_digest.h"
 
 #include "data/dataset.h"
 

@@ -1,4 +1,4 @@
-#include "node/protocol/guarding.h"
+#include "node/tables/guarding.h"
 
 #include "privacy/disclosure.h"
 #include "privacy/site_consent.h"

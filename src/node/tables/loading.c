@@ -1,12 +1,12 @@
-#include "node/protocol/loading.h"
+#include "node/tables/loading.h"
 
 #include "base/fail.h"
 #include "base/text.h"
 #include "data/data_read.h"
 #include "data/data_summary.h"
 #include "data/empty_columns.h"
-#include "node/protocol/guarding.h"
-#include "node/protocol/weights.h"
+#include "node/tables/guarding.h"
+#include "node/tables/weights.h"
 #include "problem/problems.h"
 
 #include <math.h>

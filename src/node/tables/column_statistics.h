@@ -17,7 +17,7 @@
  *     3 (1 byte); posts (byzantine/bulletin.h)
  *
  * No node can verify the sums of another one. A swarm that tolerates Byzantine nodes therefore finds its result by
- * byzantine/robust_columns.h. It sends posts instead of sums, and each node finds all differences itself.
+ * tables/robust_columns.h. It sends posts instead of sums, and each node finds all differences itself.
  */
 #ifndef P2PI_COLUMN_STATISTICS_H
 #define P2PI_COLUMN_STATISTICS_H

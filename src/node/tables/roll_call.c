@@ -1,4 +1,4 @@
-#include "node/agreement/roll_call.h"
+#include "node/tables/roll_call.h"
 
 #include "base/fail.h"
 #include "data/profile_bytes.h"

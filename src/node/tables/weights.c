@@ -1,4 +1,4 @@
-#include "node/protocol/weights.h"
+#include "node/tables/weights.h"
 
 #include "aggregate/aggregator_family.h"
 #include "base/text.h"
