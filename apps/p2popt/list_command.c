@@ -86,27 +86,65 @@ print_options(const p2p_option *option)
     }
 }
 
+static int
+is_recommended(p2p_family family, const p2p_entry *entry)
+{
+    const char *name;
+
+    for (size_t i = 0; (name = p2p_family_recommended(family, i)) != NULL; i++)
+        if (strcmp(name, entry->name) == 0)
+            return 1;
+    return 0;
+}
+
+static const p2p_entry *
+member_named(size_t family, const char *name)
+{
+    const p2p_entry *entry;
+
+    for (size_t i = 0; (entry = p2p_family_entry((p2p_family)family, i)) != NULL; i++)
+        if (strcmp(entry->name, name) == 0)
+            break;
+    return entry;
+}
+
+/* The members of a family in the order of the output: the recommended ones come first. NULL after the last. */
+static const p2p_entry *
+member_at(p2p_family family, size_t place)
+{
+    const p2p_entry *entry;
+    const char *name;
+
+    for (size_t i = 0; (name = p2p_family_recommended(family, i)) != NULL; i++)
+        if (place-- == 0)
+            return member_named(family, name);
+    for (size_t i = 0; (entry = p2p_family_entry(family, i)) != NULL; i++)
+        if (!is_recommended(family, entry) && place-- == 0)
+            break;
+    return entry;
+}
+
 static void
-print_compressor(const p2p_entry *entry)
+print_compressor(const p2p_entry *entry, const char *mark)
 {
     char class[CLASS_MAX];
 
     compressor_class_of_entry(entry->name, class, sizeof class);
     if (isatty(STDOUT_FILENO))
-        terminal_field(stdout, CLASS_COLUMN, entry->name, "%s [%s]", entry->help, class);
+        terminal_field(stdout, CLASS_COLUMN, entry->name, "%s%s [%s]", mark, entry->help, class);
     else
-        terminal_field(stdout, CLASS_COLUMN, entry->name, "%-47s %s", class, entry->help);
+        terminal_field(stdout, CLASS_COLUMN, entry->name, "%-47s %s%s", class, mark, entry->help);
 }
 
 static void
-print_member(size_t family, const p2p_entry *entry, int full)
+print_member(p2p_family family, const p2p_entry *entry, int full)
 {
-    const char *source = "    source:";
+    const char *source = "    source:", *mark = is_recommended(family, entry) ? "(recommended) " : "";
 
     if (family == P2P_FAMILY_COMPRESSOR)
-        print_compressor(entry);
+        print_compressor(entry, mark);
     else
-        terminal_field(stdout, HELP_COLUMN, entry->name, "%s", entry->help);
+        terminal_field(stdout, HELP_COLUMN, entry->name, "%s%s", mark, entry->help);
     if (!full)
         return;
     if (entry->source != NULL)
@@ -146,11 +184,11 @@ json_options(const p2p_option *option)
 }
 
 static json_t *
-json_member(size_t family, const p2p_entry *entry)
+json_member(p2p_family family, const p2p_entry *entry)
 {
-    json_t *member =
-        json_pack("{s:s, s:s, s:s, s:s?, s:o}", "family", p2p_family_name((p2p_family)family), "name", entry->name,
-                  "help", entry->help, "source", entry->source, "options", json_options(entry->options));
+    json_t *member = json_pack("{s:s, s:s, s:b, s:s, s:s?, s:o}", "family", p2p_family_name(family), "name",
+                               entry->name, "recommended", is_recommended(family, entry), "help", entry->help,
+                               "source", entry->source, "options", json_options(entry->options));
 
     if (family == P2P_FAMILY_COMPRESSOR) {
         char class[CLASS_MAX];
@@ -176,7 +214,7 @@ print_choice(choice chosen, int full)
         print_keys(full);
         return;
     }
-    for (size_t i = 0; (entry = p2p_family_entry((p2p_family)chosen.family, i)) != NULL; i++)
+    for (size_t i = 0; (entry = member_at(chosen.family, i)) != NULL; i++)
         if (chosen.member == NULL || strcmp(chosen.member, entry->name) == 0)
             print_member(chosen.family, entry, full || chosen.member != NULL);
 }
@@ -191,20 +229,9 @@ json_choice(choice chosen, json_t *list)
             list, json_pack("{s:s, s:o}", "family", "keys", "options", json_options(p2p_swarm_options())));
         return;
     }
-    for (size_t i = 0; (entry = p2p_family_entry((p2p_family)chosen.family, i)) != NULL; i++)
+    for (size_t i = 0; (entry = member_at(chosen.family, i)) != NULL; i++)
         if (chosen.member == NULL || strcmp(chosen.member, entry->name) == 0)
             json_array_append_new(list, json_member(chosen.family, entry));
-}
-
-static int
-has_member(size_t family, const char *name)
-{
-    const p2p_entry *entry;
-
-    for (size_t i = 0; family < P2P_FAMILY_COUNT && (entry = p2p_family_entry((p2p_family)family, i)) != NULL; i++)
-        if (strcmp(entry->name, name) == 0)
-            return 1;
-    return 0;
 }
 
 /* The family of that name, or each family with a member of that name; how many, at most LIST_COUNT. */
@@ -219,7 +246,7 @@ choose(const char *word, choice *chosen)
             return 1;
         }
     for (size_t family = 0; family < LIST_COUNT; family++)
-        if (has_member(family, word))
+        if (member_named(family, word) != NULL)
             chosen[count++] = (choice){ family, word };
     return count;
 }
