@@ -14,7 +14,7 @@ needs() {
 
 # The compiler and the linker name the functions, so this test does not depend on the generator.
 functions() {
-    nm -D --defined-only "$(folder_of libp2popt.la)"/libp2popt.so | sed -n 's/.* \(p2p_[^@]*\).*/\1/p'
+    nm -D --defined-only "$(folder_of libp2popt.la)"/libp2popt.so | sed -n 's/.* \(p2p_[^@]*\)@@P2POPT_[0-9].*/\1/p'
     cat "$SRCDIR"/include/p2popt/*.h | cc -E -P -I"$SRCDIR/include" - | grep -o '\<p2p_[a-z0-9_]*(' | tr -d '('
 }
 all_have_pages() {

@@ -10,14 +10,19 @@ if [ ! -e "$library" ]; then
     echo "1..0 # SKIP no shared library in this build"
     exit 0
 fi
-nm -D --defined-only "$library" | awk '{ print $3 }' | grep -v '^P2POPT_[0-9]*$' >symbols.$$
-trap 'rm -f symbols.$$' EXIT
-check "every symbol begins with p2p_ and has a version" "$(grep -v '^p2p_[a-z0-9_]*@@P2POPT_[0-9]*$' symbols.$$)" ""
+nm -D --defined-only "$library" | awk '{ print $3 }' | grep -v '^P2POPT_' >symbols.$$
+trap 'rm -f symbols.$$ declared.$$' EXIT
+check "every symbol begins with p2p_ and has a version" "$(grep -v '^p2p_[a-z0-9_]*@@P2POPT_[A-Z0-9_.]*$' symbols.$$)" ""
 check "p2p_node_step is among them" "$(grep -c '^p2p_node_step@@' symbols.$$)" 1
-declared=$(cat "$SRCDIR"/include/p2popt/*.h)
-undeclared=
-for symbol in $(sed 's/@.*//' symbols.$$); do
-    case $declared in *"$symbol("*) ;; *) undeclared="$undeclared $symbol" ;; esac
-done
-check "every symbol is declared in a public header" "$undeclared" ""
+# undeclared VERSION FOLDER: the symbols of a version that no header of the folder declares.
+undeclared() {
+    grep -oh 'p2p_[a-z0-9_]*(' "$2"/*.h | tr -d '(' >declared.$$
+    sed -n "s/@@$1\$//p" symbols.$$ | grep -vxFf declared.$$
+}
+check "every stable symbol is declared in a public header" "$(undeclared 'P2POPT_[0-9]*' "$SRCDIR/include/p2popt")" ""
+check "every other symbol is declared in an unstable header" \
+    "$(undeclared 'P2POPT_UNSTABLE_.*' "$SRCDIR/include/p2popt/unstable")" ""
+check "p2p_suggest is unstable" "$(grep -c '^p2p_suggest@@P2POPT_UNSTABLE_' symbols.$$)" 1
+check "no stable header and no example includes an unstable one" \
+    "$(grep -rl 'include <p2popt/unstable' "$SRCDIR"/include/p2popt.h "$SRCDIR"/include/p2popt/*.h "$SRCDIR/examples")" ""
 echo "1..$n"
