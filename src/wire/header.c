@@ -87,9 +87,11 @@ p2pi_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
         return p2p_fail(P2P_EPROTO, "message of %zu bytes: expected a header of %d", len, P2PI_HEADER_BYTES);
     if (memcmp(p2pi_read_bytes(&r, sizeof magic), magic, sizeof magic) != 0)
         return p2p_fail(P2P_EPROTO, "message does not begin with \"P2PO\"");
-    if ((version = p2pi_read_uint(&r, 1)) != P2PI_PROTOCOL)
-        return p2p_fail(P2P_EPROTO, "message of protocol %u: expected %d", (unsigned)version, P2PI_PROTOCOL);
+    version = p2pi_read_uint(&r, 1);
     kind = p2pi_read_uint(&r, 1);
+    /* The handshake refuses another release, and names both. */
+    if (version != P2PI_PROTOCOL && kind != P2PI_HELLO && kind != P2PI_REFUSE)
+        return p2p_fail(P2P_EPROTO, "message of protocol %u: expected %d", (unsigned)version, P2PI_PROTOCOL);
     type = p2pi_read_uint(&r, 1);
     out->flags = (unsigned)p2pi_read_uint(&r, 1);
     out->fingerprint = p2pi_read_uint(&r, 8);

@@ -5,6 +5,7 @@
 #include "base/fail.h"
 
 #include <p2popt/random.h>
+#include <p2popt/version.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -38,6 +39,14 @@ p2pi_hello_add(p2pi_hello *self, const char *key, const char *format, ...)
     self->len = (size_t)(w.at - self->bytes);
     self->bytes[0]++;
     return P2P_OK;
+}
+
+p2p_status
+p2pi_hello_open(p2pi_hello *self)
+{
+    const char *version = p2p_version();
+
+    return p2pi_hello_add(self, "release", "%.*s", (int)(strrchr(version, '.') - version), version);
 }
 
 static uint64_t
@@ -117,12 +126,14 @@ same(const char *a, int a_len, const char *b, int b_len)
     return a_len == b_len && memcmp(a, b, (size_t)a_len) == 0;
 }
 
-/* Two fields follow from the data files, not from the description. They get advice. */
+/* The fields that do not follow from the description get advice. */
 static p2p_status
 differ(const field *f, const char *us, const char *them, const field *theirs)
 {
     const char *advice = "";
 
+    if (same(f->key, f->key_len, "release", 7))
+        advice = "; install the same release of p2popt at all nodes";
     if (same(f->key, f->key_len, "dimension", 9))
         advice = "; if the data differ, shard=own:features=N and the problem's classes=K make them fit";
     if (same(f->key, f->key_len, "data", 4))
@@ -176,7 +187,6 @@ compare_columns(const columns *a, const char *const *names, const char *us, cons
                     advice);
 }
 
-/* All releases write their fields in the same order. A new field is left out if it has its default. */
 p2p_status
 p2pi_hello_compare(const uint8_t *ours, size_t ours_len, const char *const *names, const char *us,
                    const uint8_t *theirs, size_t theirs_len, const char *them)
@@ -201,6 +211,8 @@ p2pi_hello_compare(const uint8_t *ours, size_t ours_len, const char *const *name
                           f.key, them, g.key_len, g.key);
         else if (!same(f.value, f.value_len, g.value, g.value_len))
             st = differ(&f, us, them, &g);
+        if (st != P2P_OK && same(f.key, f.key_len, "release", 7))
+            return st; /* the other bytes may have another form */
     }
     other = read_columns(&b);
     if (b.failed || p2pi_reader_left(&b) > 0)

@@ -7,6 +7,8 @@
  *
  *     count (1 byte), then per field: key length (1), key, value length (2), value
  *     count (2 bytes), then per column a hash (4): the label, then the features
+ *
+ * The first field is the release. The bytes up to its end, and the refusal, keep their form in all releases.
  */
 #ifndef P2PI_HELLO_H
 #define P2PI_HELLO_H
@@ -29,6 +31,9 @@ typedef struct {
     size_t len;
     int is_draft; /* a value is still missing, so it must not be sent */
 } p2pi_hello;
+
+/** Begin the list with the major and minor number of this release. P2P_ENOSPC. */
+p2p_status p2pi_hello_open(p2pi_hello *self);
 
 /** Append a field. P2P_ENOSPC if it does not fit. */
 p2p_status p2pi_hello_add(p2pi_hello *self, const char *key, const char *format, ...) P2P_PRINTF(3, 4);

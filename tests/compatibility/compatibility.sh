@@ -1,6 +1,6 @@
 #!/bin/sh
-# This build reads the files of each release, and sends the same handshakes; see "Compatibility" in CONTRIBUTING.md.
-# `compatibility.sh --record VERSION` adds a folder to releases/. The folder of a published release never changes.
+# This build reads the files of its minor release, and sends the same handshakes; see "Compatibility" in CONTRIBUTING.md.
+# `compatibility.sh --record VERSION` writes a folder of releases/. The folder of a published release never changes.
 # The keys in these folders protect nothing.
 releases=$SRCDIR/tests/compatibility/releases
 . "$SRCDIR/tests/swarm_lib.sh"
@@ -37,7 +37,7 @@ record() {
 }
 
 if [ "$1" = --record ]; then
-    mkdir "$releases/$2" && cd "$releases/$2" && record
+    rm -rf "${releases:?}/$2" && mkdir -p "$releases/$2" && cd "$releases/$2" && record
     exit
 fi
 

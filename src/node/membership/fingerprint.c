@@ -133,7 +133,7 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
     const char *mixing = strncmp(v->mixing.s, "file:", 5) == 0 ? "file" : v->mixing.s;
     p2p_status st;
 
-    if ((st = p2pi_hello_add(hello, "name", "%s", v->name.s)) != P2P_OK ||
+    if ((st = p2pi_hello_open(hello)) != P2P_OK || (st = p2pi_hello_add(hello, "name", "%s", v->name.s)) != P2P_OK ||
         (st = add_spec(hello, node, P2P_FAMILY_METHOD, v->method.s)) != P2P_OK ||
         (st = add_compressor(hello, node, problem)) != P2P_OK ||
         (st = add_spec(hello, node, P2P_FAMILY_AGGREGATOR, v->aggregator.s)) != P2P_OK ||

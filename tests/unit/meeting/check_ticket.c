@@ -44,7 +44,7 @@ START_TEST(a_ticket_survives_a_mail_program)
 }
 END_TEST
 
-/* Release 0.1.0 has made these texts. A guest of a later release must read the ticket, and derive the same values. */
+/* These texts are recorded. A guest of each patch release must read the ticket, and derive the same values. */
 START_TEST(a_ticket_its_token_and_the_pair_code_are_fixed)
 {
     static const char ticket[] = "p2popt1amanesllabkpzore5ezetfutc35wc7ehfoymdup7csaaij6fstf7vty3yllfembrgiztinjwg"

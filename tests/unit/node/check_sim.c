@@ -175,13 +175,13 @@ START_TEST(another_protocol_is_refused_by_name)
     m = p2pi_sim_run_machine(run, 0);
     ck_ok(p2pi_machine_health_record(m));
     for (int i = 0; i < P2PI_STRIKES; i++) {
-        const p2pi_header hello = { .kind = P2PI_HELLO, .sender = m->node.near.peers[1], .session = 1 };
+        const p2pi_header beat = { .kind = P2PI_HEARTBEAT, .sender = m->node.near.peers[1], .session = 1 };
         p2pi_packet *packet = m->node.link->vt->packet(m->node.link, P2PI_HEADER_BYTES);
         p2pi_link_client client = p2pi_machine_client(m);
 
-        p2pi_header_write(&hello, packet->bytes);
+        p2pi_header_write(&beat, packet->bytes);
         packet->bytes[4] = P2PI_PROTOCOL + 1;
-        client.arrived(client.user, hello.sender, packet);
+        client.arrived(client.user, beat.sender, packet);
     }
     p2pi_recording_health(m);
     p2pi_machine_health(m, &h, neighbours, 2);

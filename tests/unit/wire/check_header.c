@@ -60,7 +60,7 @@ set_check(uint8_t *bytes)
 START_TEST(header_has_its_layout)
 {
     static const uint8_t expected[P2PI_HEADER_BYTES - 4] = {
-        'P',  '2', 'P',  'O',  1,    6,    1,    1,    0xef, 0xcd, 0xab, 0x89, 0x67, 0x45, 0x23,
+        'P',  '2', 'P',  'O',  2,    6,    1,    1,    0xef, 0xcd, 0xab, 0x89, 0x67, 0x45, 0x23,
         0x01, 7,   0,    0,    0,    0xef, 0xbe, 0xad, 0xde, 0x40, 0x42, 0x0f, 0,    1,    5,
         2,    0,   0x88, 0x77, 0x66, 0x55, 0x44, 0x33, 0x22, 0x11, 50,   0,    0,    0,    0,
         0,    0,   0,    3,    0,    0,    0,    9,    0,    0,    0,    0xff, 0xff, 0xff, 0xff,
@@ -80,7 +80,7 @@ START_TEST(bad_headers_are_refused)
         uint8_t value;
         const char *message;
     } bad[] = {
-        { 0, 'X', "does not begin" },    { 4, 2, "protocol 2" },     { 5, 0, "kind 0" },
+        { 0, 'X', "does not begin" },    { 4, 3, "protocol 3" },     { 5, 0, "kind 0" },
         { 5, P2PI_KIND_END, "kind" },    { 6, 2, "element type 2" }, { 7, 4, "flags 0x4" },
         { 48, 4, "payload of 4 bytes" }, { 51, 0xff, "payload of" },
     };
@@ -91,6 +91,19 @@ START_TEST(bad_headers_are_refused)
     bytes[bad[_i].at] = bad[_i].value;
     set_check(bytes);
     ck_fails(p2pi_header_read(&h, bytes, sizeof bytes), P2P_EPROTO, bad[_i].message);
+}
+END_TEST
+
+START_TEST(the_handshake_of_another_protocol_is_read)
+{
+    const p2pi_header sent = { .kind = _i == 0 ? P2PI_HELLO : P2PI_REFUSE };
+    uint8_t bytes[P2PI_HEADER_BYTES];
+    p2pi_header h;
+
+    p2pi_header_write(&sent, bytes);
+    bytes[4] = P2PI_PROTOCOL + 1;
+    set_check(bytes);
+    ck_ok(p2pi_header_read(&h, bytes, sizeof bytes));
 }
 END_TEST
 
@@ -311,6 +324,7 @@ header_suite(void)
     tcase_add_test(tc, header_reads_back);
     tcase_add_test(tc, header_has_its_layout);
     tcase_add_loop_test(tc, bad_headers_are_refused, 0, 8);
+    tcase_add_loop_test(tc, the_handshake_of_another_protocol_is_read, 0, 2);
     tcase_add_loop_test(tc, damaged_headers_are_refused, 0, P2PI_HEADER_BYTES);
     tcase_add_loop_test(tc, truncated_headers_are_refused, 0, P2PI_HEADER_BYTES);
     tcase_add_test(tc, every_kind_has_a_name);

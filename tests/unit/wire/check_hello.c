@@ -70,6 +70,19 @@ START_TEST(the_first_difference_is_named)
 }
 END_TEST
 
+START_TEST(another_release_is_named_whatever_follows)
+{
+    p2pi_hello ours = { .len = 0 }, theirs = { .len = 0 };
+
+    ck_ok(p2pi_hello_open(&ours));
+    ck_ok(p2pi_hello_close(&ours, NULL, 0));
+    ck_ok(p2pi_hello_add(&theirs, "release", "99.1"));
+    theirs.bytes[0] = 200;
+    theirs.len += 3;
+    ck_fails(compare_bytes(&ours, no_names, &theirs), P2P_EREFUSED, "node 5 has \"99.1\"; install the same release");
+}
+END_TEST
+
 START_TEST(other_data_come_with_advice)
 {
     p2pi_hello a = { .len = 0 }, b = { .len = 0 };
@@ -239,6 +252,7 @@ hello_suite(void)
 
     tcase_add_test(tc, equal_is_accepted);
     tcase_add_test(tc, the_first_difference_is_named);
+    tcase_add_test(tc, another_release_is_named_whatever_follows);
     tcase_add_test(tc, other_data_come_with_advice);
     tcase_add_test(tc, other_fields_are_named);
     tcase_add_loop_test(tc, the_first_other_column_is_named, 0, 3);
