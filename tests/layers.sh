@@ -32,7 +32,7 @@ add() { mkdir -p "tree/${1%/*}" && echo "$2" >>"tree/$1"; }
 tree() {
     rm -rf tree && mkdir -p tree/src tree/tests tree/examples tree/bench && : >tree/src/layer-exceptions
     printf '%s\n' 'base:' 'transport: base' 'model: base' 'node: base' \
-        'node/core:' 'node/membership: node/core' 'node/state: node/core' >tree/src/layers
+        'node/core: base' 'node/membership: node/core' 'node/state: node/core' >tree/src/layers
     add include/p2popt/api.h '#include <stddef.h>'
     add src/base/fail.h '#include <p2popt/api.h>'
     add src/base/os/os_memory.h '#include <malloc.h>'
@@ -59,6 +59,8 @@ check "a folder of the node cannot include a higher one" \
     refuses src/node/core/new.c '#include "node/membership/members.h"' "not allow node/membership in node/core"
 check "nor one that its line does not name" \
     refuses src/node/state/saving.c '#include "node/membership/members.h"' "not allow node/membership in node/state"
+check "nor a module that only the line of the node names" \
+    refuses src/node/state/saving.c '#include "base/fail.h"' "not allow base in node/state"
 check "nor the files at the top" refuses src/node/state/saving.c '#include "node/drive.h"' "not allow node in node/state"
 check "a relative path is no way around" refuses src/base/text.c '#include "../model/model.h"' "a file below src/"
 check "a new module needs a line" refuses src/solve/solve.c '' "no line for src/solve"

@@ -28,7 +28,7 @@ function read_layer(    layer, i) {
         ordered[folder_of(layer, 1)]
 }
 
-# The line of LAYERS that governs the includes of a file within its module.
+# The line of LAYERS that governs the includes of a file, in addition to the line of its module.
 function layer_of(path) {
     return folder_of(path, 1) in ordered && folder_of(path, 2) != "" ? folder_of(path, 2) : folder_of(path, 1)
 }
@@ -38,9 +38,10 @@ function check_library(path,    from, to) {
     to = folder_of(header, 1)
     if (!(("src/" header) in files))
         return refuse("expected the path of a file below src/")
-    if (from == to && layer_of(path) != from) {
+    if ((from, to) in allowed && layer_of(path) != from) {
+        if (from == to)
+            to = layer_of(header)
         from = layer_of(path)
-        to = layer_of(header)
     }
     if (!((from, to) in allowed))
         refuse("but src/layers does not allow " to " in " from)

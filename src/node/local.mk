@@ -20,6 +20,7 @@ libcore_la_SOURCES += \
 	%D%/agreement/start_values.c %D%/agreement/start_values.h \
 	%D%/agreement/stop_notice.c %D%/agreement/stop_notice.h \
 	%D%/agreement/sum_history.c %D%/agreement/sum_history.h \
+	%D%/agreement/summary.h \
 	%D%/agreement/sums.c %D%/agreement/sums.h \
 	%D%/agreement/termination.c %D%/agreement/termination.h \
 	%D%/agreement/tree_reduce.c %D%/agreement/tree_reduce.h \
@@ -71,7 +72,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/rounds.c %D%/protocol/rounds.h \
 	%D%/protocol/start_model.c %D%/protocol/start_model.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
-	%D%/protocol/summaries.c %D%/protocol/summaries.h %D%/protocol/summary.h \
+	%D%/protocol/summaries.c %D%/protocol/summaries.h \
 	%D%/protocol/synchronous_mode.c \
 	%D%/protocol/verdict.c %D%/protocol/verdict.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \
@@ -81,13 +82,15 @@ libcore_la_SOURCES += \
 	%D%/state/health_record.c %D%/state/health_record.h \
 	%D%/state/work_clock.c %D%/state/work_clock.h \
 	%D%/tables/column_statistics.c %D%/tables/column_statistics.h \
-	%D%/tables/guarding.c %D%/tables/guarding.h \
-	%D%/tables/loading.c %D%/tables/loading.h \
+	%D%/tables/guarding.c \
+	%D%/tables/loading.c \
+	%D%/tables/masked_pooling.c \
 	%D%/tables/robust_columns.c %D%/tables/robust_columns.h \
 	%D%/tables/roll_call.c %D%/tables/roll_call.h \
 	%D%/tables/rows_digest.c %D%/tables/rows_digest.h \
-	%D%/tables/validating.c %D%/tables/validating.h \
-	%D%/tables/weights.c %D%/tables/weights.h
+	%D%/tables/tables.c %D%/tables/tables.h %D%/tables/tables_state.h \
+	%D%/tables/validating.c \
+	%D%/tables/weights.c
 
 if WITH_FORMATS
 libcore_la_SOURCES += %D%/core/zstd_payload.c

@@ -89,7 +89,7 @@ typedef struct {
     size_t dim;
     p2p_dtype type;
     size_t tolerated;  /* number of Byzantine neighbours that the aggregator tolerates */
-    int masked;        /* p2popt/masks.h */
+    int masked;        /* for components. node/protocol asks its mode instead */
     uint64_t silenced; /* a bit for each kind of message that the node neither sends nor accepts */
     uint64_t fingerprint;
     p2pi_arena *arena;
@@ -101,7 +101,7 @@ typedef struct {
     double now;
     p2pi_phase phase;
     uint32_t round;     /* number of complete rounds, and of the current round */
-    double mean_weight; /* of the f_i of the nodes in reach (tables/weights.h) */
+    double mean_weight; /* of the f_i of the nodes in reach (tables/weights.c) */
 
     /* written by one component each */
     const p2pi_edge_state *edges; /* members.c */
@@ -142,6 +142,12 @@ typedef enum {
 /** Set the reason of a change, and return the change. */
 #define p2pi_because(change, ...) (p2p_fail(P2P_EPROTO, __VA_ARGS__), (change))
 
+static inline int
+p2pi_is_silenced(const p2pi_node_state *node, p2pi_kind kind)
+{
+    return (node->silenced >> kind & 1) != 0;
+}
+
 /** Returns 1 if the neighbour takes part in the current round. */
 static inline int
 p2pi_takes_part(const p2pi_node_state *node, size_t i)
@@ -177,7 +183,7 @@ p2pi_joins_later(const p2pi_node_state *node, size_t i)
     return p2pi_is_late(node, node->near.peers[i]);
 }
 
-/** Number of neighbours whose messages alone prove nothing. A node with one neighbour depends on it anyway. */
+/** Number of neighbours whose messages alone prove nothing. A node with one neighbour depends on it anyway (quorum.h). */
 static inline size_t
 p2pi_doubted(const p2pi_node_state *node)
 {

@@ -19,7 +19,8 @@ struct p2pi_outbox {
     int full_headers;  /* short headers are switched off */
     uint32_t previous; /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
     p2pi_zstd_payload *zstd;
-    p2pi_site_record *record;
+    p2pi_record_fn *note; /* NULL: there is no record */
+    void *record;
     buffer *buffers;
     size_t buffer_count;
     struct {
@@ -44,9 +45,16 @@ p2pi_outbox_free(p2pi_outbox *self)
 }
 
 void
-p2pi_outbox_record(p2pi_outbox *self, p2pi_site_record *record)
+p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record)
 {
+    self->note = note;
     self->record = record;
+}
+
+static int
+record_packet(p2pi_outbox *self, size_t receiver, const p2pi_packet *packet, int is_sent)
+{
+    return self->note == NULL || self->note(self->record, receiver, packet, is_sent);
 }
 
 void
@@ -98,7 +106,7 @@ p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size
 static int
 is_silenced(const p2pi_outbox *self, p2pi_kind kind)
 {
-    if (!(self->node->silenced >> kind & 1))
+    if (!p2pi_is_silenced(self->node, kind))
         return 0;
     p2pi_node_log(self->node, 0, "a masked run does not send the message \"%s\"", p2pi_kind_name(kind));
     return 1;
@@ -126,10 +134,10 @@ p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet)
 {
     const uint32_t receiver = self->node->near.peers[i];
 
-    if (packet == NULL || !p2pi_site_record_announce(self->record, receiver, packet->bytes, packet->len) ||
+    if (packet == NULL || !record_packet(self, receiver, packet, 0) ||
         !self->node->link->vt->send(self->node->link, i, packet))
         return 0;
-    p2pi_site_record_count(self->record, receiver, packet->bytes, packet->len);
+    record_packet(self, receiver, packet, 1);
     self->totals.bytes += packet->len;
     self->of[i].bytes += packet->len;
     return 1;
@@ -168,9 +176,9 @@ p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t
     const p2pi_header h = p2pi_outbox_header(self, kind, self->node->round, len);
     p2pi_packet *packet = p2pi_outbox_packet(self, &h, payload);
 
-    if (packet != NULL && p2pi_site_record_announce(self->record, P2PI_REQUESTER, packet->bytes, packet->len)) {
+    if (packet != NULL && record_packet(self, P2PI_NOBODY, packet, 0)) {
         self->node->link->vt->reply(self->node->link, packet);
-        p2pi_site_record_count(self->record, P2PI_REQUESTER, packet->bytes, packet->len);
+        record_packet(self, P2PI_NOBODY, packet, 1);
     }
     p2pi_packet_release(self->node, &packet);
 }

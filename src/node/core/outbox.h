@@ -4,7 +4,6 @@
 
 #include "engine/engine.h"
 #include "node/core/node_state.h"
-#include "privacy/site_record.h"
 
 typedef struct p2pi_outbox p2pi_outbox;
 
@@ -12,8 +11,13 @@ typedef struct p2pi_outbox p2pi_outbox;
 p2pi_outbox *p2pi_outbox_new(const p2pi_node_state *node, int packs);
 void p2pi_outbox_free(p2pi_outbox *self);
 
-/** List all further messages in a record, which is borrowed and may be NULL. */
-void p2pi_outbox_record(p2pi_outbox *self, p2pi_site_record *record);
+/**
+ * Is called before and after a packet is sent. If the first call returns 0, the packet is not sent.
+ * receiver: a rank, or P2PI_NOBODY for a reply.
+ */
+typedef int p2pi_record_fn(void *record, size_t receiver, const p2pi_packet *packet, int is_sent);
+/** List all further messages in a record, which is borrowed. */
+void p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record);
 /** Send no short headers, because the link reads and changes the messages. */
 void p2pi_outbox_use_full_headers(p2pi_outbox *self);
 /** Set the votes on the end of the run (termination.h) for all further headers. stop_requested: P2PI_FLAG_STOP. */

@@ -4,7 +4,6 @@
 #include "base/spec.h"
 #include "base/text.h"
 #include "compress/layered_spec.h"
-#include "data/dataset.h"
 #include "engine/chunks.h"
 #include "engine/engine_config.h"
 #include "node/core/zstd_payload.h"
@@ -198,14 +197,14 @@ add_window(p2pi_hello *hello, const p2p_problem *problem)
 
 /* Settings that may differ when a run resumes. A checkpoint has its own digest of the data. */
 static p2p_status
-add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2p_data *data)
+add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2pi_data_marks *data)
 {
     char tolerance[32];
     p2p_status st;
 
     p2pi_text_real(tolerance, sizeof tolerance, v->tolerance);
-    if (data != NULL && data->whole->digest != 0 &&
-        (st = p2pi_hello_add(hello, "data", "digest %016llx", (unsigned long long)data->whole->digest)) != P2P_OK)
+    if (data->digest != 0 &&
+        (st = p2pi_hello_add(hello, "data", "digest %016llx", (unsigned long long)data->digest)) != P2P_OK)
         return st;
     if ((st = p2pi_hello_add(hello, "rounds", "%lld", (long long)v->rounds)) != P2P_OK)
         return st;
@@ -220,22 +219,6 @@ add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2p_data *dat
         (st = p2pi_hello_add(hello, "digest-every", "%lld", (long long)v->digest_every)) != P2P_OK)
         return st;
     return p2pi_hello_add(hello, "tolerance", "%s", isnan(v->tolerance) ? "auto" : tolerance);
-}
-
-/* Sites that do not pool their columns must have the same names in the same order. Cells are not sent. */
-static p2p_status
-add_columns(p2pi_settings *out, const p2pi_node_state *node, const p2p_data *data)
-{
-    const char **names;
-
-    if (data == NULL || !data->own || data->schema.label.name == NULL || data->whole->read.names_are_cells)
-        return p2pi_hello_close(&out->hello, NULL, 0);
-    if ((out->columns = names = p2pi_arena_array(node->arena, data->schema.column_count + 1, sizeof *names)) == NULL)
-        return P2P_ENOMEM;
-    names[0] = data->schema.label.name;
-    for (size_t i = 0; i < data->schema.column_count; i++)
-        names[i + 1] = data->schema.columns[i].name;
-    return p2pi_hello_close(&out->hello, names, data->schema.column_count + 1);
 }
 
 /* A draft has the length of the final hello. */
@@ -254,8 +237,8 @@ add_prox(p2pi_hello *hello, p2p_problem *problem, int has_started)
 }
 
 p2p_status
-p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem, const p2p_data *data,
-                      int has_started)
+p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem,
+                      const p2pi_data_marks *data, int has_started)
 {
     p2p_status st;
 
@@ -268,5 +251,5 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
         (st = add_changeable(&out->hello, node->values, data)) != P2P_OK)
         return st;
     out->fingerprint = p2pi_hello_fingerprint(&out->hello);
-    return add_columns(out, node, problem != NULL ? problem->data : NULL);
+    return p2pi_hello_close(&out->hello, data->columns, data->column_count);
 }

@@ -85,11 +85,11 @@ dispatch(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, const 
         change = check_session(self, message);
     if (change != P2PI_ACCEPTED)
         return change;
-    if (self->node.silenced >> message->header.kind & 1)
+    if (p2pi_is_silenced(&self->node, message->header.kind))
         return p2pi_because(P2PI_INVALID, "%s in a masked run", p2pi_kind_name(message->header.kind));
     if (!(rules->phases >> self->node.phase & 1))
         return rules->limit == P2PI_UNLIMITED ? P2PI_UNNEEDED : P2PI_NO_CHANGE; /* the others have been counted */
-    return rules->take[self->node.masked ? P2PI_MASKED_HANDLER : self->mode->asynchronous](self, message);
+    return rules->take[self->mode->handler](self, message);
 }
 
 /* sender is the rank that the link has authenticated. Returns the change for message->from. */

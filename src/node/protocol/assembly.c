@@ -6,10 +6,8 @@
 #include "base/sized.h"
 #include "node/membership/fingerprint.h"
 #include "node/protocol/engine_setup.h"
-#include "node/protocol/masked_start.h"
 #include "node/protocol/message_kinds.h"
 #include "node/protocol/recording.h"
-#include "node/tables/loading.h"
 #include "problem/problems.h"
 #include "swarm/thread_count.h"
 
@@ -17,9 +15,6 @@
 #include <p2popt/local.h>
 #include <p2popt/unstable/masks.h>
 #include <stdlib.h>
-
-/* Words of an entry of a sum until the columns are known. They reach from 1e-88 to 1e88. */
-enum { UNKNOWN_SCALE_WORDS = 10 };
 
 static p2p_status
 take_filter(p2pi_machine *self, const p2p_node_config *config)
@@ -53,20 +48,48 @@ needs_roster(const p2pi_machine *self)
     return p2pi_quorum_allows_late(&self->node) && self->node.tolerated == 0;
 }
 
+static int
+flips_labels(const p2pi_machine *self)
+{
+    return self->given.attack != NULL && p2pi_attack_tactic(self->given.attack) == P2PI_TACTIC_DATA;
+}
+
+static int
+attacks_messages(const p2pi_machine *self)
+{
+    return self->given.attack != NULL && !flips_labels(self);
+}
+
 /* A node that attacks vectors does not pack them, so that its link can change their bytes. */
+static p2p_status
+make_tables(p2pi_machine *self, const p2p_node_config *config)
+{
+    p2pi_node_state *node = &self->node;
+    const p2pi_tables_setup setup = { .is_site = self->setup.is_site,
+                                      .attack = self->given.role != NULL ? self->given.role->name : NULL,
+                                      .flips_labels = flips_labels(self),
+                                      .dim = &node->dim };
+    p2p_status st;
+
+    if ((self->outbox = p2pi_outbox_new(node, node->values->zstd && !attacks_messages(self))) == NULL)
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
+    if ((st = p2pi_tables_new(&self->tables, node, self->outbox, config, setup)) == P2P_OK)
+        self->loaded = p2pi_tables_loaded(self->tables);
+    return st;
+}
+
 static p2p_status
 make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_settings *settings)
 {
-    const int byzantine = self->given.attack != NULL && !p2pi_loading_attacks(self);
     p2pi_node_state *node = &self->node;
-    p2pi_outbox *outbox = self->outbox = p2pi_outbox_new(node, node->values->zstd && !byzantine);
+    p2pi_outbox *outbox = self->outbox;
     p2p_status st;
 
     node->fingerprint = settings->fingerprint;
     self->given.run_id = settings->run_id;
     p2pi_termination_start(&self->termination);
     node->ignored = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *node->ignored);
-    if (outbox == NULL || node->ignored == NULL || (self->inbox = p2pi_inbox_new(node)) == NULL ||
+    if (node->ignored == NULL || (self->inbox = p2pi_inbox_new(node)) == NULL ||
         (self->failure_detector = p2pi_failure_detector_new(node)) == NULL ||
         (self->quarantine = p2pi_quarantine_new(node)) == NULL ||
 
@@ -77,9 +100,9 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
         (self->readmission = p2pi_readmission_new(node, outbox, self->setup.finished_runs, self->setup.overtakes)) ==
             NULL ||
         (self->round_skip = p2pi_round_skip_new(node, outbox)) == NULL ||
-        (self->health_record =
-             p2pi_health_record_new(node, outbox, config, &self->given.problem, &self->given.validation)) == NULL ||
-        (self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, settings->columns)) == NULL ||
+        (self->health_record = p2pi_health_record_new(node, outbox, config, &self->loaded->problem,
+                                                      &self->loaded->validation)) == NULL ||
+        (self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, self->loaded->marks.columns)) == NULL ||
         (node->tolerated > 0 && (self->stalls = p2pi_stalls_new(node)) == NULL) ||
         (self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept)) == NULL ||
         (needs_roster(self) && (self->roster = p2pi_roster_new(node, outbox, &node->roster)) == NULL) ||
@@ -87,13 +110,10 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
     if (self->given.attack != NULL)
         p2pi_outbox_use_full_headers(outbox);
-    if (self->given.problem == NULL &&
-        (st = p2pi_column_statistics_new(&self->column_statistics, node, outbox, config->identity)) != P2P_OK)
-        return st;
     if ((st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id)) != P2P_OK ||
-        (st = p2pi_recording_load_columns(self)) != P2P_OK)
+        (st = p2pi_tables_resume(self->tables, self->checkpoints)) != P2P_OK)
         return st;
-    return p2pi_signed_digests_open(&self->signed_digests, node, outbox, config->identity, byzantine);
+    return p2pi_signed_digests_open(&self->signed_digests, node, outbox, config->identity, attacks_messages(self));
 }
 
 /* Other nodes may use the description at the same time, so this node changes a copy. */
@@ -126,25 +146,26 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
                                     .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
                                     .rank = (uint32_t)config->rank,
                                     .session = self->setup.session,
+                                    .type = (p2p_dtype)config->swarm->values.dtype,
                                     .masked = p2p_swarm_unmasked(config->swarm) == NULL,
                                     .mean_weight = 1,
                                     .on_log = config->on_log,
                                     .user = config->user };
-    self->mode = self->node.masked ? &p2pi_masked_mode : &p2pi_synchronous_mode;
-    self->node.silenced = self->node.masked ? p2pi_kinds_without_masks() : 0;
-    self->summaries.words = UNKNOWN_SCALE_WORDS;
-    self->given.validation = config->validation;
+    self->mode = self->modes.usual = self->node.masked ? &p2pi_masked_mode : &p2pi_synchronous_mode;
+    self->modes.pairwise = &p2pi_pairwise_mode;
+    self->node.silenced = p2pi_kinds_without_handler(self->mode);
     self->join_from = P2PI_NOBODY;
     self->run.began = self->end.requested_at = NAN;
     if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK ||
         (p2p_local_table(config->problem) != NULL && (st = take_local_defaults(&self->node)) != P2P_OK) ||
         (st = p2pi_swarm_tolerance(config->swarm, &self->node.tolerated)) != P2P_OK ||
         (st = p2pi_shortage_init(&self->shortage, &self->node)) != P2P_OK ||
-        (st = take_filter(self, config)) != P2P_OK || (st = p2pi_loading_begin(self, config)) != P2P_OK ||
-        (st = p2pi_fingerprint_take(&settings, &self->node, self->given.problem, self->given.data, 0)) != P2P_OK)
+        (st = take_filter(self, config)) != P2P_OK || (st = make_tables(self, config)) != P2P_OK ||
+        (st = p2pi_fingerprint_take(&settings, &self->node, self->loaded->problem, &self->loaded->marks, 0)) !=
+            P2P_OK)
         return st;
     st = make_components(self, config, &settings);
-    return st == P2P_OK && self->node.masked ? p2pi_masked_start_assemble(self, config) : st;
+    return st == P2P_OK && self->mode->assemble != NULL ? self->mode->assemble(self) : st;
 }
 
 p2p_status
@@ -175,7 +196,6 @@ p2pi_machine_destroy(p2pi_machine **out)
         return;
     p2pi_engine_destroy(&self->engine);
     p2pi_outbox_free(self->outbox);
-    p2pi_site_record_close(&self->site.record);
     p2pi_inbox_free(self->inbox);
     p2pi_link_state_free(self->link_state);
     free(self->checked.list);
@@ -187,14 +207,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_means_free(self->means);
     p2pi_attachments_free(self->attachments);
     p2pi_sums_free(self->sums);
-    p2pi_roll_call_free(self->roll_call);
-    p2pi_cross_validation_destroy(&self->validation.folds);
-    p2p_problem_destroy(&self->given.own_problem);
-    p2p_problem_destroy(&self->given.own_validation);
-    p2p_data_destroy(&self->given.held_out);
-    p2pi_column_statistics_free(self->column_statistics);
-    p2pi_scan_destroy(&self->given.scan);
-    p2p_data_destroy(&self->given.data);
+    p2pi_tables_free(self->tables);
     p2pi_role_destroy(&self->given.role);
     p2pi_hostile_link_clear(&self->given.hostile);
     p2pi_arena_destroy(&self->node.arena);
@@ -212,14 +225,14 @@ make_test_engine(p2pi_machine *self, double smoothness, double convexity)
     void *zeros;
     p2p_status st;
 
-    if (self->setup.start.data != NULL || p2pi_problem_is_built_in(self->given.problem))
+    if (self->setup.start.data != NULL || p2pi_problem_is_built_in(self->loaded->problem))
         return p2pi_engine_setup_try(self, smoothness, convexity);
     if ((zeros = calloc(self->node.dim, p2p_dtype_size(self->node.type))) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory for %zu entries", self->node.rank, self->node.dim);
     self->setup.start = (p2p_vec){ zeros, self->node.dim, self->node.type };
-    self->given.problem->muted = 1;
+    self->loaded->problem->muted = 1;
     st = p2pi_engine_setup_try(self, smoothness, convexity);
-    self->given.problem->muted = 0;
+    self->loaded->problem->muted = 0;
     self->setup.start.data = NULL;
     free(zeros);
     return st;
@@ -232,13 +245,19 @@ p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
     p2p_status st;
 
     *limits = (p2pi_link_limits){ P2PI_OPEN_LONGEST, P2PI_OPEN_BURST, 1 };
-    if (self->given.problem == NULL)
+    if (self->loaded->problem == NULL)
         return P2P_OK;
-    if ((st = p2p_problem_constants(self->given.problem, &smoothness, &convexity)) == P2P_OK &&
+    if ((st = p2p_problem_constants(self->loaded->problem, &smoothness, &convexity)) == P2P_OK &&
         (st = make_test_engine(self, smoothness, convexity)) == P2P_OK)
         *limits = (p2pi_link_limits){ p2pi_machine_longest(self), p2pi_engine_traits_of(self->engine)->messages, 0 };
     p2pi_engine_setup_discard(self);
     return st;
+}
+
+p2p_status
+p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config)
+{
+    return p2pi_tables_guard(self->tables, config);
 }
 
 void
@@ -269,7 +288,7 @@ p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm)
 p2p_view
 p2pi_machine_solution(const p2pi_machine *self)
 {
-    const p2p_local_vt *local = p2p_local_table(self->given.problem);
+    const p2p_local_vt *local = p2p_local_table(self->loaded->problem);
     const p2p_view none = { NULL, local != NULL ? local->dim : self->node.dim, self->node.type };
 
     return isnan(self->run.began) ? none : p2pi_recording_point(self);
@@ -278,5 +297,5 @@ p2pi_machine_solution(const p2pi_machine *self)
 const p2p_data *
 p2pi_machine_data(const p2pi_machine *self)
 {
-    return self->given.data;
+    return self->loaded->data;
 }

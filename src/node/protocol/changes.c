@@ -1,9 +1,18 @@
 #include "node/protocol/changes.h"
 
 #include "node/protocol/ending.h"
-#include "node/tables/weights.h"
 
 #include <stdio.h>
+
+void
+p2pi_changes_weights(p2pi_machine *self)
+{
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+
+    if (self->node.phase == P2PI_RUNNING)
+        p2pi_engine_weigh_regulariser(self->engine,
+                                      p2pi_tables_weigh(self->tables, absences, &self->node.mean_weight));
+}
 
 void
 p2pi_changes_graph(p2pi_machine *self)
@@ -11,7 +20,7 @@ p2pi_changes_graph(p2pi_machine *self)
     if (self->node.phase == P2PI_RUNNING)
         p2pi_engine_changed(self->engine, self->node.graph.down > 0);
     self->edges_changed = 1;
-    p2pi_weights_update(self);
+    p2pi_changes_weights(self);
     p2pi_missing_review(self->missing);
 }
 

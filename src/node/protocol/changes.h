@@ -10,6 +10,8 @@ p2pi_change p2pi_changes_apply(p2pi_machine *self, size_t i, p2pi_change change)
 void p2pi_changes_edge_up(p2pi_machine *self, size_t i);
 /** Some edge of the swarm has failed or was restored. */
 void p2pi_changes_graph(p2pi_machine *self);
+/** Pass the weight of the nodes in reach to the node state and the engine (tables/weights.c). */
+void p2pi_changes_weights(p2pi_machine *self);
 /** End the temporary quarantines that are over. */
 void p2pi_changes_release(p2pi_machine *self);
 /** If no neighbour takes part, pause the rounds or end the run. Returns 1 in both cases. */

@@ -7,21 +7,17 @@
  *     message_kinds.c     has these rules, and passes each message to its component
  *     ticks.c             retries and timeouts
  *     waits.c             logs long waits
- *     validating.c        the summaries of a validation across sites
+ *     synchronous_mode.c  the operations for common rounds
+ *     masked_mode.c       the operations for rounds of masked sums
+ *     pairwise_mode.c     the operations for pairwise exchanges
  *     starting.c          from the handshakes to the first round
  *     masked_start.c      the same for a masked run
  *     start_model.c       the model at which the node starts
  *     engine_setup.c      makes the engine
- *     loading.c           reads the data, and makes the problem
- *     guarding.c          applies the limits, the consent and the record of a site
- *     synchronous_mode.c  the operations for common rounds
- *     masked_mode.c       the operations for rounds of masked sums
  *     rounds.c            does the tasks of the engine
  *     summaries.c         sums over all sites for statistics
- *     pairwise_mode.c     the operations for pairwise exchanges
  *     returning.c         restores edges, and makes the models equal again
- *     changes.c           drops edges
- *     weights.c           finds the weight of the nodes in reach
+ *     changes.c           drops edges, and updates the weight of the nodes in reach
  *     ending.c            ends the run
  *     recording.c         collects reports, health and checkpoints
  *     requests.c          changed options, means and kept data
@@ -31,7 +27,6 @@
 
 #include "attack/byzantine.h"
 #include "attack/hostile_link.h"
-#include "data/scan.h"
 #include "node/agreement/attachments.h"
 #include "node/agreement/means.h"
 #include "node/agreement/model_transfer.h"
@@ -60,16 +55,10 @@
 #include "node/protocol/machine.h"
 #include "node/protocol/mode.h"
 #include "node/protocol/pairwise_exchange.h"
-#include "node/protocol/summary.h"
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
 #include "node/state/work_clock.h"
-#include "node/tables/column_statistics.h"
-#include "node/tables/roll_call.h"
-#include "privacy/site_limits.h"
-#include "validation/cross_validation.h"
-
-#include <p2popt/unstable/validation.h>
+#include "node/tables/tables.h"
 
 typedef enum {
     P2PI_BETWEEN,   /* two rounds */
@@ -92,11 +81,19 @@ typedef struct {
 
 enum { P2PI_WAITS = 6 };
 
+/** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
+enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
+
 /* The comment of each group names the file that writes it. */
 struct p2pi_machine {
     p2pi_node_state node;
     p2pi_machine_setup setup;
     const p2pi_mode *mode; /* engine_setup.c sets it with the engine */
+    struct {               /* assembly.c */
+        const p2pi_mode *usual, *pairwise;
+    } modes;
+    p2pi_tables *tables;
+    const p2pi_loaded *loaded; /* of the tables */
     p2pi_outbox *outbox;
     p2pi_inbox *inbox;
     p2pi_handshake *handshake;
@@ -120,35 +117,15 @@ struct p2pi_machine {
     p2pi_gauges *gauges;         /* of the health record; NULL: there is none */
     p2pi_optimality *optimality; /* NULL: there is no tolerance, or no bound */
     p2pi_model_transfer *model_transfer;
-    p2pi_model_sync *model_sync;               /* NULL unless every node is a root with a robust aggregator */
-    p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
-    p2pi_option_changes *option_changes;       /* NULL until an option changes */
-    p2pi_attachments *attachments;             /* NULL until the first attachment */
-    p2pi_means *means;                         /* NULL until the first mean */
-    p2pi_sums *sums;                           /* NULL until the first sum, unless the run is masked */
-    p2pi_roll_call *roll_call;                 /* NULL unless the run is masked */
-    p2pi_engine *engine;                       /* NULL until the swarm has agreed on the constants */
-    p2pi_pairwise *pairwise;                   /* NULL unless the mode is pairwise */
+    p2pi_model_sync *model_sync;         /* NULL unless every node is a root with a robust aggregator */
+    p2pi_option_changes *option_changes; /* NULL until an option changes */
+    p2pi_attachments *attachments;       /* NULL until the first attachment */
+    p2pi_means *means;                   /* NULL until the first mean */
+    p2pi_sums *sums;                     /* NULL until the first sum, unless the run is masked */
+    p2pi_engine *engine;                 /* NULL until the swarm has agreed on the constants */
+    p2pi_pairwise *pairwise;             /* NULL unless the mode is pairwise */
 
-    struct { /* assembly.c, loading.c */
-        p2p_problem *problem, *own_problem;
-        p2p_data *data;           /* of own_problem */
-        p2pi_scan *scan;          /* instead of the problem and its data, until the columns are pooled */
-        int is_unreadable;        /* the second pass over the table has failed */
-        p2pi_differences *logged; /* NULL until the columns are pooled */
-        p2p_data *held_out;       /* rows of the own file for validation; NULL: none */
-        p2p_problem *validation, *own_validation;
-        struct {           /* of the key tolerate (weights.h) */
-            double *of;    /* each node; NULL: the key is 0 */
-            int by_rule;   /* the aggregator applies them */
-            double factor; /* of the gradients of the problem */
-        } weights;
-        struct { /* an error that ends the node later, so that the other sites learn its reason */
-            p2p_status status;
-            const char *message;
-            double since;
-            int is_private; /* the message may depend on rows */
-        } refusal;
+    struct { /* assembly.c */
         size_t threads;
         uint64_t run_id;           /* identifies the settings in checkpoints */
         p2p_filter filter;         /* of the program or of the role; size 0: none */
@@ -156,17 +133,6 @@ struct p2pi_machine {
         const p2pi_attack *attack; /* NULL: this node is honest */
         p2pi_hostile_link hostile;
     } given;
-    struct {                      /* guarding.c */
-        p2pi_site_limits limits;  /* all 0: the node has no own table */
-        p2pi_site_record *record; /* NULL: none */
-        const char *agreed;       /* the reason of the consent; NULL: the run needs none */
-    } site;
-    struct { /* loading.c, validating.c */
-        int holds_out;
-        p2pi_cross_validation *folds; /* NULL: none */
-        p2p_validation result;
-        p2p_calibration_bin bins[P2P_CALIBRATION_BINS];
-    } validation;
     struct { /* ticks.c */
         double started, due;
         double heartbeat_at; /* time of the last heartbeats */
@@ -189,17 +155,11 @@ struct p2pi_machine {
         p2p_vec share;  /* of the engine, while its sum is open */
         int needs_root; /* the node is a worker, and has once lost its root */
     } run;
-    struct {                  /* summaries.c */
-        size_t words;         /* of an entry, unless its summary says otherwise */
-        size_t before, after; /* summaries that are done */
-        size_t longest;       /* bytes of a packet; 0: there are no summaries */
+    struct {                                   /* summaries.c, masked_start.c */
+        size_t pooling, before, models, after; /* summaries that are done */
+        size_t longest;                        /* bytes of a packet; 0: there are no summaries */
         int are_skipped;
     } summaries;
-    struct {         /* masked_start.c */
-        size_t done; /* summaries */
-        p2pi_profile *pool;
-        size_t *rows; /* of each site */
-    } pooling;
     struct {            /* masked_mode.c */
         uint32_t round; /* after which the last votes were added */
         p2p_end end;    /* their decision */

@@ -41,18 +41,17 @@ finality_of(const p2pi_machine *self)
 /* An error of the reader quotes cells, which must not leave the site. */
 static const char unreadable[] = "its table cannot be read with the pooled columns; its own error has the details";
 
-/* A masked run sends only the errors that are known to have no numbers from rows. */
 static const char *
 reason_to_send(const p2pi_machine *self)
 {
     const p2p_status status = self->end.status;
-    const int is_refusal = status == self->given.refusal.status && !self->given.refusal.is_private;
+    const int is_refusal = status == self->loaded->refusal.status && !self->loaded->refusal.is_private;
 
-    if (self->given.is_unreadable)
+    if (self->loaded->is_unreadable)
         return unreadable;
-    if (self->node.masked && status != P2P_OK && self->failed.bye != NULL) /* this bye may overtake the first one */
+    if (status != P2P_OK && self->failed.bye != NULL) /* this bye may overtake the first one */
         return self->failed.bye->reason;
-    if (self->node.masked && status != P2P_OK && status != P2P_ETIMEDOUT && !is_refusal)
+    if (self->mode->hides_errors && status != P2P_OK && status != P2P_ETIMEDOUT && !is_refusal)
         return "it has failed; its own error has the details";
     return p2pi_machine_look(self).message;
 }
@@ -105,7 +104,7 @@ close_down(p2pi_machine *self)
         p2pi_readmission_finish(self->readmission);
     self->node.phase = P2PI_ENDED;
     p2pi_recording_health(self);
-    p2pi_site_record_sum_up(self->site.record);
+    p2pi_tables_end(self->tables);
     p2pi_role_leave(self->given.role);
 }
 
@@ -154,17 +153,15 @@ p2pi_ending_ok(p2pi_machine *self, p2p_status status)
 static const char *
 why_no_bound(const p2pi_machine *self)
 {
-    if (self->mode->asynchronous)
-        return "the method has no common rounds";
-    if (self->node.masked)
-        return "the run is masked, and the method does not test its own iterate";
+    if (self->mode->why_no_bound != NULL)
+        return self->mode->why_no_bound;
     if (strcmp(self->node.values->aggregator.s, "mean") != 0)
         return "the aggregator expects Byzantine nodes, which could falsify the mean gradient";
     if (self->given.filter.size > 0 && self->given.role == NULL)
         return "a check would send vectors that have not passed the filter";
-    if (p2pi_has_own_loop(self) && !(p2p_problem_flags(self->given.problem) & P2P_PROBLEM_ZERO))
+    if (p2pi_has_own_loop(self) && !(p2p_problem_flags(self->loaded->problem) & P2P_PROBLEM_ZERO))
         return "the program computes the gradients in its own loop";
-    return p2pi_bound_exists(self->given.problem) ? NULL : "the problem is not known to be strongly convex";
+    return p2pi_bound_exists(self->loaded->problem) ? NULL : "the problem is not known to be strongly convex";
 }
 
 p2p_status
@@ -178,7 +175,7 @@ p2pi_ending_prepare(p2pi_machine *self)
     if ((why = why_no_bound(self)) != NULL)
         p2pi_node_log(node, p2pi_tree_is_root(node) && node->values->tolerance > 0 ? 1 : 2,
                       "the nodes cannot check the tolerance and will do all rounds: %s", why);
-    else if ((self->optimality = p2pi_optimality_new(node, self->outbox, self->given.problem)) == NULL)
+    else if ((self->optimality = p2pi_optimality_new(node, self->outbox, self->loaded->problem)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
     return P2P_OK;
 }
@@ -253,10 +250,7 @@ p2pi_ending_requested(const p2pi_machine *self)
 static int
 is_held_up(const p2pi_machine *self, double seconds)
 {
-    const int waits = self->run.activity == P2PI_RESTORING || (self->node.masked && p2pi_sums_waits(self->sums)) ||
-                      (self->run.activity == P2PI_LISTENING && p2pi_inbox_waits(self->inbox, P2PI_NOBODY));
-
-    return waits && self->node.now - self->run.waits_since > seconds;
+    return self->mode->waits(self) && self->node.now - self->run.waits_since > seconds;
 }
 
 /*

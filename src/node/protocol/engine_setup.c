@@ -4,7 +4,6 @@
 #include "base/spec.h"
 #include "node/protocol/start_model.h"
 #include "node/protocol/summaries.h"
-#include "node/tables/loading.h"
 #include "search/search.h"
 #include "swarm/catalogue.h"
 #include "swarm/granularity.h"
@@ -20,11 +19,11 @@ p2pi_machine_longest(const p2pi_machine *self)
 
     if (self->engine == NULL)
         return SIZE_MAX;
-    if (self->node.masked)
-        return P2PI_OPEN_LONGEST;
+    if (self->mode->longest > 0)
+        return self->mode->longest;
     t = p2pi_engine_traits_of(self->engine);
-    return P2PI_STATE_AT + MAX(MAX(MAX(t->longest, t->shared), self->summaries.longest),
-                               MAX(model, self->column_statistics != NULL ? P2PI_COLUMN_STATISTICS_BYTES : 0));
+    return P2PI_STATE_AT +
+           MAX(MAX(MAX(t->longest, t->shared), self->summaries.longest), MAX(model, self->loaded->longest));
 }
 
 /* Refuse the keys of the description that have no effect with this method. */
@@ -58,7 +57,7 @@ fit_components(p2pi_machine *self)
 
     if (st != P2P_OK)
         return st;
-    if (self->column_statistics != NULL && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
+    if (self->loaded->longest > 0 && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
         return p2p_fail(P2P_ENOTSUP, "method %s: messages of %zu bytes: expected at most %d with shard own",
                         v->method.s, p2pi_machine_longest(self), P2PI_OPEN_LONGEST);
     if (traits->messages > UINT16_MAX)
@@ -75,7 +74,7 @@ fit_components(p2pi_machine *self)
         (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL))
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     if (traits->pairwise)
-        self->mode = &p2pi_pairwise_mode;
+        self->mode = self->modes.pairwise;
     p2pi_summaries_measure(self);
     return p2pi_outbox_reserve(self->outbox, traits->messages);
 }
@@ -87,7 +86,7 @@ p2pi_engine_setup_discard(p2pi_machine *self)
     p2pi_model_sync_clear(self->model_sync);
     self->model_sync = NULL;
     self->pairwise = NULL;
-    self->mode = self->node.masked ? &p2pi_masked_mode : &p2pi_synchronous_mode;
+    self->mode = self->modes.usual;
 }
 
 /* constants: numbers of phase 0 of the agreement. *out points to `compressor`. */
@@ -95,14 +94,14 @@ static p2p_status
 configure(const p2pi_machine *self, const double *constants, char compressor[P2PI_SPEC_MAX], p2pi_engine_config *out)
 {
     const p2pi_description *v = self->node.values;
-    const p2p_status st = p2pi_granular_compressor(v, self->given.problem, compressor);
+    const p2p_status st = p2pi_granular_compressor(v, self->loaded->problem, compressor);
 
     *out = (p2pi_engine_config){
         .rank = self->node.rank,
         .seed = (uint64_t)v->seed,
         .topology = self->node.layout->topology,
         .figures = &self->node.layout->figures,
-        .problem = self->given.problem,
+        .problem = self->loaded->problem,
         .method = v->method.s,
         .compressor = compressor,
         .aggregator = v->aggregator.s,
@@ -110,12 +109,12 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
         .batch = { (size_t)v->batch, (int)v->shuffle },
         .smoothness = constants[P2PI_AGREED_UNKNOWN] > 0 ? 0 : constants[P2PI_AGREED_L],
         .convexity = -constants[P2PI_AGREED_MU],
-        .weights = self->given.weights.by_rule ? self->given.weights.of : NULL,
-        .gradient_factor = self->given.weights.factor,
+        .weights = self->loaded->weights.by_rule ? self->loaded->weights.of : NULL,
+        .gradient_factor = self->loaded->weights.factor,
         .start = p2pi_start_model_get(self),
         .gradient = self->setup.gradient,
         .timed = self->gauges != NULL,
-        .masked_bits = self->node.masked ? 64 * self->summaries.words : 0,
+        .masked_bits = self->mode->masked_bits * self->loaded->words,
         .paced = v->every > 0,
         .pool = self->setup.pool,
         .filter = self->given.filter.size > 0 ? &self->given.filter : NULL,

@@ -8,6 +8,7 @@
 
 #include "collective/fixed_point.h"
 #include "node/protocol/ending.h"
+#include "node/protocol/masked_start.h"
 #include "node/protocol/summaries.h"
 
 #include <math.h>
@@ -56,22 +57,28 @@ restore(p2pi_machine *self, size_t i)
 enum { CONVERGED, STOP, VOTES };
 
 static size_t
-count_votes(p2pi_machine *self)
+count_votes(void *owner)
 {
+    p2pi_machine *self = owner;
+
     return self->votes.round < self->node.round ? VOTES : 0;
 }
 
 static p2p_status
-fill_votes(p2pi_machine *self, double *share)
+fill_votes(void *owner, double *share)
 {
+    p2pi_machine *self = owner;
+
     share[CONVERGED] = p2pi_ending_due(self) == P2P_END_TOLERANCE;
     share[STOP] = p2pi_ending_requested(self) == P2P_END_STOPPED;
     return P2P_OK;
 }
 
 static p2p_status
-use_votes(p2pi_machine *self, const double *sums)
+use_votes(void *owner, const double *sums)
 {
+    p2pi_machine *self = owner;
+
     self->votes.round = self->node.round;
     if (sums[CONVERGED] == (double)p2p_swarm_size(self->node.swarm))
         self->votes.end = P2P_END_TOLERANCE;
@@ -82,7 +89,10 @@ use_votes(p2pi_machine *self, const double *sums)
     return P2P_OK;
 }
 
-static const p2pi_summary votes = { "votes on the end", count_votes, fill_votes, use_votes, 0, P2PI_WORDS_INTEGER };
+static const p2pi_summary votes[] = {
+    { "votes on the end", count_votes, fill_votes, use_votes, 0, P2PI_WORDS_INTEGER },
+    { 0 },
+};
 
 /* ---- rounds */
 
@@ -131,8 +141,7 @@ static int
 prepare(p2pi_machine *self)
 {
     self->run.activity = P2PI_BETWEEN;
-    if (self->votes.end == P2P_END_NONE &&
-        !p2pi_summaries_advance(self, (const p2pi_summary *const[]){ &votes, NULL }, &(size_t){ 0 }))
+    if (self->votes.end == P2P_END_NONE && !p2pi_summaries_advance(self, votes, self, &(size_t){ 0 }))
         return 0;
     if (self->votes.end != P2P_END_NONE)
         conclude(self);
@@ -141,10 +150,21 @@ prepare(p2pi_machine *self)
     return self->votes.end == P2P_END_NONE && !self->end.leaves;
 }
 
+static int
+waits(const p2pi_machine *self)
+{
+    return p2pi_sums_waits(self->sums);
+}
+
+/* The health record shows the objective of all sites, because the value of this site must not leave it. */
 static void
 complete(p2pi_machine *self)
 {
     p2pi_failure_detector_round(self->failure_detector);
+    if (self->gauges != NULL) {
+        self->gauges->node.value = p2pi_engine_conclusion(self->engine).value;
+        self->gauges->node.value_round = self->node.round;
+    }
 }
 
 /* ---- ticks */
@@ -230,8 +250,8 @@ p2pi_masked_mode_bye(p2pi_machine *self, p2pi_node_message *message)
 }
 
 /* A delayed hello can replace the live session of a neighbour by an old one. Only a new handshake repairs this. */
-void
-p2pi_masked_mode_review(p2pi_machine *self)
+static void
+review(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
 
@@ -269,14 +289,22 @@ vectors_sent(const p2pi_machine *self)
 }
 
 const p2pi_mode p2pi_masked_mode = {
-    .asynchronous = 0,
+    .handler = P2PI_MASKED_HANDLER,
+    .why_no_bound = "the run is masked, and the method does not test its own iterate",
+    .longest = P2PI_OPEN_LONGEST,
+    .masked_bits = 64,
+    .hides_errors = 1,
+    .assemble = p2pi_masked_start_assemble,
+    .advance_start = p2pi_masked_start_advance,
     .first_round = first_round,
     .start = start,
     .ready = ready,
     .prepare = prepare,
+    .waits = waits,
     .complete = complete,
     .due = due,
     .tick = tick,
+    .review = review,
     .drop = drop,
     .restore = restore,
     .detect_end = detect_end,

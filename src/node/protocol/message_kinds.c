@@ -11,7 +11,6 @@
 #include "node/protocol/start_model.h"
 #include "node/protocol/starting.h"
 #include "node/protocol/summaries.h"
-#include "node/tables/weights.h"
 
 /* ---- handshakes */
 
@@ -21,7 +20,7 @@ after_greeting(p2pi_machine *self, size_t i)
     const int was_running = self->node.phase == P2PI_RUNNING;
 
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
-    p2pi_starting_advance(self, 0);
+    self->mode->advance_start(self, 0);
     if (was_running && p2pi_handshake_is_done(self->handshake, i))
         self->mode->restore(self, i);
 }
@@ -88,6 +87,17 @@ take_welcome(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
+/* A site does not join a masked run. It repeats the sums. */
+static p2pi_change
+take_masked_welcome(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_handshake_welcome(self->handshake, message, &(p2pi_welcome){ 0 });
+
+    if (change == P2PI_ACCEPTED)
+        after_greeting(self, message->from);
+    return change;
+}
+
 static p2pi_change
 take_refusal(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -119,15 +129,13 @@ refuse_start(p2pi_machine *self, const p2pi_node_message *message)
 static p2pi_change
 take_columns(p2pi_machine *self, p2pi_node_message *message)
 {
-    const p2pi_change change = self->column_statistics != NULL
-                                   ? p2pi_column_statistics_take(self->column_statistics, message)
-                                   : P2PI_NO_CHANGE;
+    const p2pi_change change = p2pi_tables_take(self->tables, message);
 
     if (change == P2PI_EXPELLED && self->node.phase < P2PI_RUNNING && p2pi_doubted(&self->node) == 0)
         return refuse_start(self, message);
     if (change < P2PI_INVALID)
-        p2pi_starting_advance(self, 0);
-    p2pi_weights_update(self); /* the message may have the rows of a late site */
+        self->mode->advance_start(self, 0);
+    p2pi_changes_weights(self); /* the message may have the rows of a late site */
     return change;
 }
 
@@ -139,7 +147,7 @@ take_roster(p2pi_machine *self, p2pi_node_message *message)
     if (change == P2PI_EXPELLED)
         return refuse_start(self, message);
     if (change == P2PI_ACCEPTED)
-        p2pi_starting_advance(self, 0);
+        self->mode->advance_start(self, 0);
     return change;
 }
 
@@ -149,7 +157,7 @@ take_numbers(p2pi_machine *self, p2pi_node_message *message)
     const p2pi_change change = p2pi_start_values_take(self->start_values, message);
 
     if (change != P2PI_INVALID)
-        p2pi_starting_advance(self, change == P2PI_ACCEPTED);
+        self->mode->advance_start(self, change == P2PI_ACCEPTED);
     return change;
 }
 
@@ -168,7 +176,7 @@ take_model(p2pi_machine *self, p2pi_node_message *message)
     const p2pi_change change = p2pi_model_transfer_take(self->model_transfer, message);
 
     if (change != P2PI_INVALID && message->header.payload > 0)
-        p2pi_starting_advance(self, 0);
+        self->mode->advance_start(self, 0);
     return change;
 }
 
@@ -220,10 +228,20 @@ take_sum(p2pi_machine *self, p2pi_node_message *message)
     if (p2pi_sums_take(self->sums, message) == P2PI_INVALID)
         return P2PI_INVALID;
     if (self->node.phase < P2PI_RUNNING)
-        p2pi_starting_advance(self, 0);
-    else if (self->node.masked)
-        self->mode->restore(self, message->from);
+        self->mode->advance_start(self, 0);
     return P2PI_NO_CHANGE;
+}
+
+/* A masked run has no offers. A sum shows that its sender is back. */
+static p2pi_change
+take_masked_sum(p2pi_machine *self, p2pi_node_message *message)
+{
+    const int was_running = self->node.phase == P2PI_RUNNING;
+    const p2pi_change change = take_sum(self, message);
+
+    if (was_running && change != P2PI_INVALID)
+        self->mode->restore(self, message->from);
+    return change;
 }
 
 /* Before its rounds, a node may not know its mode yet. */
@@ -374,7 +392,7 @@ enum {
 /* Sender, rate limit, phases, and the handlers of the synchronous, the pairwise and the masked mode. */
 const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello, take_hello } },
-    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_welcome, take_welcome } },
+    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_welcome, take_masked_welcome } },
     [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal, take_refusal } },
     [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, { take_roster, take_roster } },
     [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_columns, take_columns } },
@@ -391,7 +409,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_PAIR_REQUEST] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
     [P2PI_PAIR_REPLY] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
     [P2PI_SET] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
-    [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_sum, take_sum, take_sum } },
+    [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_sum, take_sum, take_masked_sum } },
     [P2PI_ATTACHMENT] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, OPENED, { p2pi_requests_take_attachment, ignore } },
     [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
 
@@ -416,11 +434,11 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
 };
 
 uint64_t
-p2pi_kinds_without_masks(void)
+p2pi_kinds_without_handler(const p2pi_mode *mode)
 {
     uint64_t kinds = 0;
 
-    for (unsigned kind = 0; kind < P2PI_KIND_END; kind++)
-        kinds |= (uint64_t)(p2pi_message_kinds[kind].take[P2PI_MASKED_HANDLER] == NULL) << kind;
+    for (unsigned kind = P2PI_HELLO; kind < P2PI_KIND_END; kind++)
+        kinds |= (uint64_t)(p2pi_message_kinds[kind].take[mode->handler] == NULL) << kind;
     return kinds;
 }

@@ -23,14 +23,12 @@ typedef struct {
      * In the synchronous, the pairwise and the masked mode. A masked run neither sends nor accepts a kind without the
      * third handler. Give it only to a kind whose fields are masked, or do not depend on rows (doc/SECURITY.md).
      */
-    p2pi_handler *take[3];
+    p2pi_handler *take[P2PI_HANDLERS];
 } p2pi_kind_rules;
-
-enum { P2PI_MASKED_HANDLER = 2 };
 
 extern const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END];
 
-/** A bit for each kind that has no handler in a masked run. */
-uint64_t p2pi_kinds_without_masks(void);
+/** A bit for each kind that has no handler in this mode. */
+uint64_t p2pi_kinds_without_handler(const p2pi_mode *mode);
 
 #endif

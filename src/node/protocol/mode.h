@@ -10,8 +10,26 @@
 
 #include "node/protocol/machine.h"
 
+/** The columns of the handlers in message_kinds.c. */
+typedef enum {
+    P2PI_SYNCHRONOUS_HANDLER,
+    P2PI_PAIRWISE_HANDLER,
+    P2PI_MASKED_HANDLER,
+    P2PI_HANDLERS
+} p2pi_handler_column;
+
 typedef struct {
     int asynchronous; /* 1: the nodes have no common rounds. Else 0 */
+    p2pi_handler_column handler;
+    const char *why_no_bound; /* NULL: the mode allows optimality checks */
+    size_t longest;           /* bytes of a valid packet; 0: the limit follows from the engine */
+    size_t masked_bits; /* that the engine counts for each word of a sum; 0: its all-reduces are no masked sums */
+    int hides_errors;   /* a bye has only the errors that are known to have no numbers from rows */
+
+    /** Refuse the settings that the mode cannot serve, and make its components. NULL: there are none. */
+    p2p_status (*assemble)(p2pi_machine *self);
+    /** Go as far towards the first round as the messages allow. report: send the numbers of this node (again). */
+    void (*advance_start)(p2pi_machine *self, int report);
 
     /** Returns the round at which the node joins a running swarm. model: the round of the model that it has copied. */
     uint32_t (*first_round)(const p2pi_machine *self, uint32_t model);
@@ -22,6 +40,8 @@ typedef struct {
     int (*ready)(const p2pi_machine *self);
     /** Do the work before a round. Returns 1 if the round can begin. */
     int (*prepare)(p2pi_machine *self);
+    /** Returns 1 if the round waits for a neighbour. */
+    int (*waits)(const p2pi_machine *self);
     /** A round is complete. */
     void (*complete)(p2pi_machine *self);
 
@@ -29,6 +49,8 @@ typedef struct {
     double (*due)(const p2pi_machine *self);
     /** Handle the timeouts during the rounds. */
     void (*tick)(p2pi_machine *self);
+    /** Further work of each tick, also before the rounds. NULL: none. */
+    void (*review)(p2pi_machine *self);
 
     /** Take an edge down, as p2pi_members_drop does, and discard its pending messages. */
     int (*drop)(p2pi_machine *self, size_t i, int notify, const char *why);

@@ -4,20 +4,13 @@
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/requests.h"
+#include "node/protocol/rounds.h"
+#include "node/protocol/starting.h"
 
 #include <math.h>
 #include <sys/param.h>
 
 /* ---- requests and replies */
-
-void
-p2pi_pairwise_mode_request(p2pi_machine *self, const uint8_t *bytes, size_t len)
-{
-    const size_t unreachable = p2pi_pairwise_request(self->pairwise, bytes, len);
-
-    if (unreachable != P2PI_NOBODY)
-        p2pi_changes_apply(self, unreachable, P2PI_UNREACHABLE);
-}
 
 static p2p_status
 request_after_rounds(p2pi_machine *self)
@@ -28,7 +21,7 @@ request_after_rounds(p2pi_machine *self)
         bytes != NULL ? p2pi_engine_pair_request(self->engine, bytes, &len) : p2pi_fail_memory("node", len);
 
     if (st == P2P_OK)
-        p2pi_pairwise_mode_request(self, bytes, len);
+        p2pi_rounds_request(self, bytes, len);
     return st;
 }
 
@@ -229,10 +222,14 @@ vectors_sent(const p2pi_machine *self)
 
 const p2pi_mode p2pi_pairwise_mode = {
     .asynchronous = 1,
+    .handler = P2PI_PAIRWISE_HANDLER,
+    .why_no_bound = "the method has no common rounds",
+    .advance_start = p2pi_starting_advance,
     .first_round = first_round,
     .start = start,
     .ready = ready,
     .prepare = prepare,
+    .waits = p2pi_rounds_waits,
     .complete = complete,
     .due = due,
     .tick = tick,

@@ -4,8 +4,6 @@
 
 #include "node/protocol/components.h"
 
-/** Send a request to a random neighbour. */
-void p2pi_pairwise_mode_request(p2pi_machine *self, const uint8_t *bytes, size_t len);
 /** Process a PAIR_REQUEST, a PAIR_REPLY or a HEARTBEAT. */
 p2pi_change p2pi_pairwise_mode_take(p2pi_machine *self, p2pi_node_message *message);
 /** Send an empty reply if the message is a PAIR_REQUEST. This works in any mode. Returns no change. */

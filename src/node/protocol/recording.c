@@ -25,7 +25,8 @@ p2pi_recording_point(const p2pi_machine *self)
 {
     if (self->end.reason == P2P_END_TOLERANCE)
         return p2pi_verdict_of(self).point;
-    return (p2p_local_table(self->given.problem) != NULL ? p2pi_engine_personal : p2pi_engine_iterate)(self->engine);
+    return (p2p_local_table(self->loaded->problem) != NULL ? p2pi_engine_personal
+                                                           : p2pi_engine_iterate)(self->engine);
 }
 
 /*
@@ -161,10 +162,6 @@ p2pi_recording_health(p2pi_machine *self)
         g->node.residual = p2pi_verdict_of(self).bound;
         g->node.bits_sent = p2pi_engine_counts(self->engine).bits - 8 * traffic.saved;
     }
-    if (self->node.masked && self->engine != NULL) {
-        g->node.value = p2pi_engine_conclusion(self->engine).value;
-        g->node.value_round = self->node.round;
-    }
     for (size_t i = 0; i < self->node.near.degree; i++)
         describe(self, i, &g->neighbours[i]);
     describe_shares(self, g);
@@ -192,33 +189,6 @@ list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 }
 
 static const char kept_name[] = "kept data", options_name[] = "changed options", check_name[] = "optimality check";
-static const char columns_name[] = "sums of the columns";
-
-p2p_status
-p2pi_recording_load_columns(p2pi_machine *self)
-{
-    const size_t len = p2pi_checkpoints_extract(self->checkpoints, columns_name, NULL, 0);
-    uint8_t *bytes;
-    p2p_status st;
-
-    if (self->column_statistics == NULL || len == 0)
-        return P2P_OK;
-    if ((bytes = calloc(len, 1)) == NULL)
-        return p2pi_fail_memory("checkpoint", len);
-    p2pi_checkpoints_extract(self->checkpoints, columns_name, bytes, len);
-    st = p2pi_column_statistics_resume(self->column_statistics, bytes, len);
-    free(bytes);
-    return st;
-}
-
-static void
-list_columns(p2pi_machine *self, p2pi_checkpoints *list)
-{
-    size_t len;
-    void *bytes = p2pi_column_statistics_memory(self->column_statistics, &len);
-
-    p2pi_checkpoints_add(list, columns_name, bytes, len);
-}
 
 /* A run without a tolerance can resume one with a tolerance. It reads the state of the check, and does not use it. */
 static p2p_status
@@ -228,7 +198,7 @@ list_check(p2pi_machine *self, p2pi_checkpoints *list)
     size_t bytes;
     void *state;
 
-    if (check == NULL && (check = p2pi_optimality_new(&self->node, self->outbox, self->given.problem)) == NULL)
+    if (check == NULL && (check = p2pi_optimality_new(&self->node, self->outbox, self->loaded->problem)) == NULL)
         return P2P_ENOMEM;
     state = p2pi_optimality_memory(check, &bytes);
     return p2pi_checkpoints_add(list, check_name, state, bytes);
@@ -269,8 +239,7 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, copies *c)
                   self->option_changes != NULL ? p2pi_option_changes_write(self->option_changes, c->options) : 0);
     if (self->optimality != NULL)
         list_check(self, list);
-    if (self->column_statistics != NULL)
-        list_columns(self, list);
+    p2pi_tables_list(self->tables, list, 0);
 }
 
 /* A finished run keeps its last checkpoint, so that each restart repeats the same check. */
@@ -298,7 +267,7 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
         return P2P_ENOMEM;
-    p2pi_checkpoints_bind(self->exports, self->given.problem->data); /* it has no files to refuse */
+    p2pi_tables_bind(self->tables, self->exports); /* it has no files to refuse */
     list_all(self, self->exports, &c);
     return p2pi_checkpoints_write(self->exports, path);
 }
@@ -315,9 +284,7 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
         return st;
     list_state(self, self->checkpoints, &self->resumed.traffic);
     list_requests(self, self->checkpoints, options, len);
-    if (self->column_statistics != NULL)
-        p2pi_checkpoints_add(self->checkpoints, columns_name, NULL,
-                             p2pi_checkpoints_measure(self->checkpoints, round, columns_name));
+    p2pi_tables_list(self->tables, self->checkpoints, round);
     if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) > 0)
         st = list_check(self, self->checkpoints);
     if (st != P2P_OK || (st = p2pi_checkpoints_load(self->checkpoints, round)) != P2P_OK) {

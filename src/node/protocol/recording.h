@@ -12,7 +12,5 @@ void p2pi_recording_save(p2pi_machine *self);
 p2p_status p2pi_recording_load(p2pi_machine *self, uint32_t round);
 /** Returns the iterate, or the checked mean if the run has ended at its tolerance. */
 p2p_view p2pi_recording_point(const p2pi_machine *self);
-/** Pass the pooled sums of the newest checkpoint to their component, if there are any. */
-p2p_status p2pi_recording_load_columns(p2pi_machine *self);
 
 #endif

@@ -14,7 +14,7 @@ set_option(void *user, const char *option, const char *value, int apply)
 static p2p_status
 need_option_changes(p2pi_machine *self)
 {
-    if (self->node.masked)
+    if (p2pi_is_silenced(&self->node, P2PI_SET))
         return p2p_fail(P2P_ENOTSUP, "node %u: the options of a masked run cannot change", self->node.rank);
     if (self->option_changes == NULL)
         self->option_changes =
@@ -25,7 +25,7 @@ need_option_changes(p2pi_machine *self)
 static p2p_status
 need_means(p2pi_machine *self)
 {
-    if (self->node.masked)
+    if (p2pi_is_silenced(&self->node, P2PI_MEAN))
         return p2p_fail(P2P_ENOTSUP, "node %u: a masked run does not send the numbers of a mean", self->node.rank);
     if (self->means == NULL)
         self->means = p2pi_means_new(&self->node, self->outbox);

@@ -4,11 +4,9 @@
 #include "base/clock.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
-#include "node/protocol/pairwise_mode.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
-#include "node/tables/weights.h"
 #include "swarm/granularity.h"
 
 #include <math.h>
@@ -26,7 +24,7 @@ log_warning(p2pi_machine *self, int level)
 static void
 log_granularity(const p2pi_machine *self, int level)
 {
-    const char *why = p2pi_granularity_idle(self->node.values, self->given.problem);
+    const char *why = p2pi_granularity_idle(self->node.values, self->loaded->problem);
 
     if (why != NULL)
         p2pi_node_log(&self->node, level, "granularity %s has no effect, because %s",
@@ -126,7 +124,7 @@ p2pi_rounds_start(p2pi_machine *self, int joining)
     if (self->stalls != NULL)
         p2pi_stalls_start(self->stalls);
     open_edges(self, joining);
-    p2pi_weights_update(self);
+    p2pi_changes_weights(self);
     self->mode->start(self, joining);
     p2pi_health_record_round(self->health_record);
 }
@@ -218,7 +216,7 @@ begin_sum(p2pi_machine *self, p2p_vec share)
     self->run.activity = P2PI_LISTENING;
     self->run.waits_since = self->node.now;
     self->run.share = share;
-    return p2pi_sums_begin(self->sums, "sums of the method", share.data, share.dim, self->summaries.words);
+    return p2pi_sums_begin(self->sums, "sums of the method", share.data, share.dim, self->loaded->words);
 }
 
 static p2p_status
@@ -229,6 +227,7 @@ finish_sum(p2pi_machine *self)
 
     if (st == P2P_OK)
         memcpy(self->run.share.data, sums, self->run.share.dim * sizeof *sums);
+    self->run.share.data = NULL;
     return st;
 }
 
@@ -252,7 +251,7 @@ close_in_engine(p2pi_machine *self)
     double begun;
     p2p_status st;
 
-    if (self->node.masked && (st = finish_sum(self)) != P2P_OK)
+    if (self->run.share.data != NULL && (st = finish_sum(self)) != P2P_OK)
         return st;
     if (self->run.hops == 0)
         p2pi_model_sync_apply(self->model_sync);
@@ -355,6 +354,15 @@ close_round(p2pi_machine *self)
     p2pi_recording_save(self);
 }
 
+void
+p2pi_rounds_request(p2pi_machine *self, const uint8_t *bytes, size_t len)
+{
+    const size_t unreachable = p2pi_pairwise_request(self->pairwise, bytes, len);
+
+    if (unreachable != P2PI_NOBODY)
+        p2pi_changes_apply(self, unreachable, P2PI_UNREACHABLE);
+}
+
 static p2p_status
 do_task(p2pi_machine *self, const p2pi_task *task)
 {
@@ -367,7 +375,7 @@ do_task(p2pi_machine *self, const p2pi_task *task)
     else if (task->kind == P2PI_TASK_NONE)
         close_round(self);
     else if (task->kind == P2PI_TASK_PAIR)
-        p2pi_pairwise_mode_request(self, task->message.bytes, task->message.len);
+        p2pi_rounds_request(self, task->message.bytes, task->message.len);
     else if (task->kind == P2PI_TASK_GRADIENT) {
         self->run.point = task->x;
         self->run.draw = task->draw;
@@ -425,6 +433,13 @@ begin_round(p2pi_machine *self)
     p2pi_work_clock_begin_round(&self->work, self->node.now);
     p2pi_engine_round(self->engine, self->node.round);
     compute(self);
+}
+
+int
+p2pi_rounds_waits(const p2pi_machine *self)
+{
+    return self->run.activity == P2PI_RESTORING ||
+           (self->run.activity == P2PI_LISTENING && p2pi_inbox_waits(self->inbox, P2PI_NOBODY));
 }
 
 int

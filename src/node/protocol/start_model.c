@@ -22,7 +22,7 @@ static p2p_status
 take_trained(p2pi_machine *self, p2p_vec x)
 {
     const p2pi_node_state *node = &self->node;
-    p2p_problem *problem = self->given.problem;
+    p2p_problem *problem = self->loaded->problem;
     size_t matched;
     const p2p_status st = p2pi_model_point(node->start, problem, x, &matched);
 
@@ -49,14 +49,14 @@ p2pi_start_model_store(p2pi_machine *self)
     }
     if ((x = p2pi_model_transfer_own(self->model_transfer)).data == NULL)
         return p2pi_fail_memory("node", x.dim * p2p_dtype_size(x.type));
-    return self->node.start != NULL ? take_trained(self, x) : p2p_problem_start(self->given.problem, x);
+    return self->node.start != NULL ? take_trained(self, x) : p2p_problem_start(self->loaded->problem, x);
 }
 
 /* A built-in problem has the same x_0 at all nodes, unless a trained model gives it. */
 static int
 may_differ(const p2pi_machine *self)
 {
-    return self->given.problem->vt == NULL || self->setup.start.data != NULL || self->node.start != NULL;
+    return self->loaded->problem->vt == NULL || self->setup.start.data != NULL || self->node.start != NULL;
 }
 
 /* With Byzantine nodes, digests prove nothing. A node then asks for a median by a digest without its negative. */
@@ -81,14 +81,15 @@ p2pi_start_model_add_digest(p2pi_machine *self, p2pi_numbers *own)
 /* ---- a masked run sends only sums. It begins at the mean of the trained models, which its last entry counts */
 
 static size_t
-count_models(p2pi_machine *self)
+count_models(void *owner)
 {
-    return self->node.masked ? self->node.dim + 1 : 0;
+    return ((p2pi_machine *)owner)->node.dim + 1;
 }
 
 static p2p_status
-fill_model(p2pi_machine *self, double *share)
+fill_model(void *owner, double *share)
 {
+    p2pi_machine *self = owner;
     const p2p_status st = self->node.start != NULL ? p2pi_start_model_store(self) : P2P_OK;
 
     if (st != P2P_OK || self->node.start == NULL)
@@ -99,8 +100,9 @@ fill_model(p2pi_machine *self, double *share)
 }
 
 static p2p_status
-use_models(p2pi_machine *self, const double *sums)
+use_models(void *owner, const double *sums)
 {
+    p2pi_machine *self = owner;
     const size_t dim = self->node.dim;
     p2p_vec x;
 
@@ -113,8 +115,10 @@ use_models(p2pi_machine *self, const double *sums)
     return P2P_OK;
 }
 
-const p2pi_summary p2pi_start_model_summary = { "model to start from", count_models, fill_model, use_models, 1,
-                                                P2PI_WORDS_EXACT };
+const p2pi_summary p2pi_start_model_summaries[] = {
+    { "model to start from", count_models, fill_model, use_models, 1, P2PI_WORDS_EXACT },
+    { 0 },
+};
 
 /* ---- the transfer */
 

@@ -3,7 +3,6 @@
 #define P2PI_START_MODEL_H
 
 #include "node/protocol/components.h"
-#include "node/protocol/summary.h"
 
 /** Returns 1 for a consensus method. It averages the x_0 of the nodes, so each node keeps its own. */
 int p2pi_start_model_is_own(const p2pi_machine *self);
@@ -23,7 +22,7 @@ void p2pi_start_model_serve(p2pi_machine *self);
 /** Reply to the MODEL_REQUEST of a neighbour: send the model if it is known, or defer it to the end of the round. */
 void p2pi_start_model_reply(p2pi_machine *self, size_t i);
 
-/** Sets x_0 of a masked run. */
-extern const p2pi_summary p2pi_start_model_summary;
+/** This list sets x_0 of a masked run. Its owner is the machine. */
+extern const p2pi_summary p2pi_start_model_summaries[];
 
 #endif

@@ -4,12 +4,10 @@
 #include "base/spec.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/engine_setup.h"
-#include "node/protocol/masked_start.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/rounds.h"
 #include "node/protocol/start_model.h"
 #include "node/protocol/summaries.h"
-#include "node/tables/loading.h"
 #include "problem/problems.h"
 
 #include <math.h>
@@ -24,13 +22,13 @@ static const double stable_excess = 1.5; /* factor by which the L of a node may 
 static p2p_status
 curvature_of(const p2pi_machine *self, double *smoothness, double *convexity)
 {
-    p2p_status st = p2p_problem_constants(self->given.problem, smoothness, convexity);
+    p2p_status st = p2p_problem_constants(self->loaded->problem, smoothness, convexity);
 
     if (st != P2P_OK)
         return st;
-    st = p2pi_problem_batch_smoothness(self->given.problem, (size_t)self->node.values->batch, smoothness);
-    *smoothness *= self->given.weights.factor;
-    *convexity *= self->given.weights.factor;
+    st = p2pi_problem_batch_smoothness(self->loaded->problem, (size_t)self->node.values->batch, smoothness);
+    *smoothness *= self->loaded->weights.factor;
+    *convexity *= self->loaded->weights.factor;
     return st;
 }
 
@@ -39,12 +37,12 @@ static p2p_status
 own_constants(p2pi_machine *self, p2pi_numbers *out)
 {
     double smoothness = 0, convexity = 0;
-    p2p_status st = p2pi_checkpoints_bind(self->checkpoints, self->given.problem->data);
+    p2p_status st = p2pi_tables_bind(self->tables, self->checkpoints);
 
     if (st == P2P_OK)
         st = curvature_of(self, &smoothness, &convexity);
     *out = (p2pi_numbers){ P2PI_AGREED_DIGEST, { smoothness, -convexity, smoothness > 0 ? 0 : 1 } };
-    out->values[P2PI_AGREED_DIAGONAL] = self->given.weights.factor * p2pi_problem_diagonal(self->given.problem);
+    out->values[P2PI_AGREED_DIAGONAL] = self->loaded->weights.factor * p2pi_problem_diagonal(self->loaded->problem);
     out->values[P2PI_AGREED_RUN] = self->node.run.number;
     if (st == P2P_OK && (!isfinite(smoothness) || !isfinite(convexity)))
         return p2p_fail(P2P_EDIVERGED, "node %u: the problem's constants are L = %g, mu = %g", self->node.rank,
@@ -276,7 +274,7 @@ join(p2pi_machine *self)
 static int
 has_final_problem(p2pi_machine *self)
 {
-    return self->given.problem != NULL && p2pi_summaries_before_rounds(self);
+    return self->loaded->problem != NULL && p2pi_summaries_before_rounds(self);
 }
 
 /* A node can rejoin a swarm that has removed a member. If no neighbour is in its rounds, it would wait in vain. */
@@ -336,13 +334,11 @@ p2pi_starting_advance(p2pi_machine *self, int report)
 {
     const p2pi_welcome *results = p2pi_start_values_results(self->start_values);
 
-    if (self->node.masked) {
-        p2pi_masked_start_advance(self);
-        return;
-    }
     if (self->roster != NULL && self->node.phase < P2PI_JOINING && self->join_from == P2PI_NOBODY)
         advance_roster(self);
-    p2pi_ending_ok(self, p2pi_loading_advance(self));
+    /* The test of the handshakes starts their time limit, so it is made only if the tables need it. */
+    p2pi_ending_ok(self, p2pi_tables_advance(self->tables, self->loaded->problem == NULL &&
+                                                               p2pi_handshake_complete(self->handshake)));
     if (self->node.phase == P2PI_OPENING)
         p2pi_ending_ok(self, leave_opening(self));
     else if (self->node.phase == P2PI_AGREEING && report)
@@ -382,7 +378,7 @@ p2pi_starting_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
     const p2pi_phase phase = self->node.phase;
     int is_confirmed;
 
-    if (self->node.masked || welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number ||
+    if (welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number ||
         !(phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->missed_start)))
         return;
     is_confirmed = p2pi_readmission_join(self->readmission, i, welcome->run);

@@ -2,14 +2,10 @@
 
 #include "base/fail.h"
 #include "node/protocol/ending.h"
-#include "node/protocol/start_model.h"
-#include "node/tables/validating.h"
+#include "node/protocol/recording.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
-
-static const p2pi_summary *const before_rounds[] = { &p2pi_summary_of_folds, &p2pi_start_model_summary, NULL };
-static const p2pi_summary *const after_rounds[] = { &p2pi_summary_of_held_out_rows, NULL };
 
 /* A sum of a summary may have this many bytes, even if its first one is shorter. */
 enum { LONGEST_LEAST = 16 << 20 };
@@ -23,18 +19,18 @@ p2pi_summaries_prepare(p2pi_machine *self)
 static size_t
 words_of(const p2pi_machine *self, const p2pi_summary *summary)
 {
-    return summary->words > 0 ? summary->words : self->summaries.words;
+    return summary->words > 0 ? summary->words : self->loaded->words;
 }
 
 /* ---- one list */
 
 static p2p_status
-begin_sum(p2pi_machine *self, const p2pi_summary *summary, size_t count)
+begin_sum(p2pi_machine *self, const p2pi_summary *summary, void *owner, size_t count)
 {
     double *share = calloc(count, sizeof *share);
     p2p_status st = share != NULL ? p2pi_summaries_prepare(self) : p2pi_fail_memory("sums", count * sizeof *share);
 
-    if (st == P2P_OK && (st = summary->fill(self, share)) == P2P_OK)
+    if (st == P2P_OK && (st = summary->fill(owner, share)) == P2P_OK)
         st = p2pi_sums_begin(self->sums, summary->name, share, count, words_of(self, summary));
     free(share);
     self->run.waits_since = self->node.now;
@@ -42,30 +38,30 @@ begin_sum(p2pi_machine *self, const p2pi_summary *summary, size_t count)
 }
 
 static p2p_status
-finish_sum(p2pi_machine *self, const p2pi_summary *summary)
+finish_sum(p2pi_machine *self, const p2pi_summary *summary, void *owner)
 {
     const double *sums;
     const p2p_status st = p2pi_sums_finish(self->sums, &sums);
 
-    return st == P2P_OK ? summary->use(self, sums) : st;
+    return st == P2P_OK ? summary->use(owner, sums) : st;
 }
 
 int
-p2pi_summaries_advance(p2pi_machine *self, const p2pi_summary *const *list, size_t *done)
+p2pi_summaries_advance(p2pi_machine *self, const p2pi_summary *list, void *owner, size_t *done)
 {
-    while (list[*done] != NULL && self->node.phase != P2PI_ENDED && !p2pi_sums_waits(self->sums)) {
-        const p2pi_summary *summary = list[*done];
+    while (list[*done].name != NULL && self->node.phase != P2PI_ENDED && !p2pi_sums_waits(self->sums)) {
+        const p2pi_summary *summary = &list[*done];
         size_t count;
 
         if (p2pi_sums_is_open(self->sums)) {
-            p2pi_ending_ok(self, finish_sum(self, summary));
+            p2pi_ending_ok(self, finish_sum(self, summary, owner));
             *done += (size_t)summary->once;
-        } else if ((count = summary->count(self)) > 0)
-            p2pi_ending_ok(self, begin_sum(self, summary, count));
+        } else if ((count = summary->count(owner)) > 0)
+            p2pi_ending_ok(self, begin_sum(self, summary, owner, count));
         else
             ++*done;
     }
-    return list[*done] == NULL && self->node.phase != P2PI_ENDED;
+    return list[*done].name == NULL && self->node.phase != P2PI_ENDED;
 }
 
 /* ---- the lists of all runs */
@@ -82,7 +78,7 @@ p2pi_summaries_before_rounds(p2pi_machine *self)
 {
     if (!can_add(&self->node))
         return 1;
-    return p2pi_summaries_advance(self, before_rounds, &self->summaries.before);
+    return p2pi_summaries_advance(self, p2pi_tables_before_rounds, self->tables, &self->summaries.before);
 }
 
 static int
@@ -105,7 +101,7 @@ p2pi_summaries_review(p2pi_machine *self)
     if (!p2pi_summaries_wait(self) || !lacks_neighbour(self))
         return;
     p2pi_node_log(&self->node, 1, "%s: there is no sum over all sites, because a site is missing",
-                  after_rounds[self->summaries.after]->name);
+                  p2pi_tables_after_rounds[self->summaries.after].name);
     self->summaries.are_skipped = 1;
 }
 
@@ -114,7 +110,8 @@ p2pi_summaries_after_rounds(p2pi_machine *self)
 {
     if (self->summaries.are_skipped || !can_add(&self->node))
         return 1;
-    return p2pi_summaries_advance(self, after_rounds, &self->summaries.after);
+    p2pi_tables_conclude(self->tables, p2pi_recording_point(self));
+    return p2pi_summaries_advance(self, p2pi_tables_after_rounds, self->tables, &self->summaries.after);
 }
 
 int
@@ -124,20 +121,21 @@ p2pi_summaries_wait(const p2pi_machine *self)
 }
 
 static size_t
-longest_of(p2pi_machine *self, const p2pi_summary *const *list)
+longest_of(p2pi_machine *self, const p2pi_summary *list)
 {
     size_t longest = 0;
 
-    for (size_t count; *list != NULL; list++)
-        if ((count = (*list)->count(self)) > 0)
-            longest = MAX(longest, MAX(LONGEST_LEAST, p2pi_sums_longest(count, words_of(self, *list))));
+    for (size_t count; list->name != NULL; list++)
+        if ((count = list->count(self->tables)) > 0)
+            longest = MAX(longest, MAX(LONGEST_LEAST, p2pi_sums_longest(count, words_of(self, list))));
     return longest;
 }
 
 void
 p2pi_summaries_measure(p2pi_machine *self)
 {
-    const size_t before = longest_of(self, before_rounds), after = longest_of(self, after_rounds);
+    const size_t before = longest_of(self, p2pi_tables_before_rounds),
+                 after = longest_of(self, p2pi_tables_after_rounds);
 
     self->summaries.longest = MAX(self->summaries.longest, MAX(before, after));
 }

@@ -1,5 +1,5 @@
 /*
- * Makes the sums of the summaries (summary.h), with or without masks.
+ * Makes the sums of the summaries (agreement/summary.h), with or without masks.
  *
  * A run without masks can go on without some sites. It then has no summaries. A swarm that tolerates Byzantine nodes
  * has none either, because any node can falsify a sum.
@@ -13,10 +13,10 @@
 p2p_status p2pi_summaries_prepare(p2pi_machine *self);
 
 /**
- * Make the sums of a list that ends with NULL, as far as their results have arrived. *done counts its finished summaries.
+ * Make the sums of a list, as far as their results have arrived. *done counts its finished summaries.
  * Returns 1 if all are finished, and the node has not ended.
  */
-int p2pi_summaries_advance(p2pi_machine *self, const p2pi_summary *const *list, size_t *done);
+int p2pi_summaries_advance(p2pi_machine *self, const p2pi_summary *list, void *owner, size_t *done);
 /** The same for the summaries that need the problem, and come before the engine is made. */
 int p2pi_summaries_before_rounds(p2pi_machine *self);
 /** The same for the summaries of the final model. */

@@ -4,6 +4,7 @@
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
 #include "node/protocol/rounds.h"
+#include "node/protocol/starting.h"
 #include "node/protocol/summaries.h"
 
 #include <math.h>
@@ -260,11 +261,13 @@ vectors_sent(const p2pi_machine *self)
 }
 
 const p2pi_mode p2pi_synchronous_mode = {
-    .asynchronous = 0,
+    .handler = P2PI_SYNCHRONOUS_HANDLER,
+    .advance_start = p2pi_starting_advance,
     .first_round = first_round,
     .start = start,
     .ready = ready,
     .prepare = prepare,
+    .waits = p2pi_rounds_waits,
     .complete = complete,
     .due = due,
     .tick = tick,

@@ -3,12 +3,9 @@
 #include "node/membership/fingerprint.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
-#include "node/protocol/masked_mode.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
-#include "node/protocol/starting.h"
 #include "node/protocol/waits.h"
-#include "node/tables/loading.h"
 
 #include <math.h>
 
@@ -28,7 +25,8 @@ complete_hello(p2pi_machine *self)
 
     if (!p2pi_handshake_has_draft(self->handshake))
         return P2P_OK;
-    if ((st = p2pi_fingerprint_take(&settings, &self->node, self->given.problem, self->given.data, 1)) != P2P_OK)
+    if ((st = p2pi_fingerprint_take(&settings, &self->node, self->loaded->problem, &self->loaded->marks, 1)) !=
+        P2P_OK)
         return st;
     self->node.fingerprint = settings.fingerprint;
     p2pi_handshake_update(self->handshake, &settings.hello);
@@ -41,9 +39,12 @@ p2pi_machine_start(p2pi_machine *self, double now)
     self->node.now = self->clock.started = self->clock.due = now;
     if (!p2pi_ending_ok(self, complete_hello(self)))
         return;
-    p2pi_loading_report(self);
+    p2pi_tables_start(self->tables);
+    if (p2pi_role_wants_optimum(self->given.role) && self->given.role->optimum.data == NULL)
+        p2pi_node_log(&self->node, 2, "%s: this node cannot compute the honest optimum, so 0 stands in for it",
+                      self->given.role->name);
     greet_all(self);
-    p2pi_starting_advance(self, 0);
+    self->mode->advance_start(self, 0);
 }
 
 /* The agreement fails if more than f neighbours fail, and do not restart within connect-timeout. */
@@ -77,7 +78,7 @@ tick_before_rounds(p2pi_machine *self)
         p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, waits_since));
     else if (self->node.phase == P2PI_AGREEING)
         p2pi_ending_ok(self, check_agreement(self));
-    p2pi_starting_advance(self, 1);
+    self->mode->advance_start(self, 1);
 }
 
 /* The limits of stalls.h differ by fractions of a timeout, and need more ticks. */
@@ -107,8 +108,8 @@ p2pi_machine_tick(p2pi_machine *self, double now)
         tick_before_rounds(self);
     else
         self->mode->tick(self);
-    if (self->node.masked && self->node.phase != P2PI_ENDED)
-        p2pi_masked_mode_review(self);
+    if (self->mode->review != NULL && self->node.phase != P2PI_ENDED)
+        self->mode->review(self);
     p2pi_ending_review(self);
     p2pi_waits_log(self);
     p2pi_recording_health(self);

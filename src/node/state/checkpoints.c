@@ -106,12 +106,10 @@ has_same_rows(const p2pi_checkpoints *self, const char *path)
 
 /* A node that has joined a swarm with new rows may still have some files of its old rows. */
 p2p_status
-p2pi_checkpoints_bind_to(p2pi_checkpoints *self, const p2pi_rows_digest *digest)
+p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2pi_rows_digest *digest)
 {
     const char *other = NULL;
 
-    if (self == NULL)
-        return P2P_OK;
     self->digest = *digest;
     self->has_digest = 1;
     for (size_t i = FILES; i-- > 0;)
@@ -125,17 +123,6 @@ p2pi_checkpoints_bind_to(p2pi_checkpoints *self, const p2pi_rows_digest *digest)
                     "node %u: %s: the rows or columns have changed since this checkpoint: restore the data, or "
                     "remove the checkpoints of all nodes to train again",
                     self->node->rank, other);
-}
-
-p2p_status
-p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2p_data *data)
-{
-    p2pi_rows_digest digest;
-
-    if (self == NULL || data == NULL || self->has_digest)
-        return P2P_OK;
-    digest = p2pi_rows_digest_of(data);
-    return p2pi_checkpoints_bind_to(self, &digest);
 }
 
 /* ---- the list of arrays */

@@ -10,9 +10,12 @@
 #define P2PI_CHECKPOINTS_H
 
 #include "node/core/node_state.h"
-#include "node/tables/rows_digest.h"
 
 typedef struct p2pi_checkpoints p2pi_checkpoints;
+
+typedef struct {
+    uint8_t bytes[32];
+} p2pi_rows_digest;
 
 /**
  * `settings` is the fingerprint of the settings that change the result.
@@ -26,14 +29,11 @@ p2p_status p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *
 p2pi_checkpoints *p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t settings);
 
 /**
- * Bind all later checkpoints to the data of the node, and use only the files of these data. self may be NULL.
+ * Bind all later checkpoints to the data of the node, and use only the files of these data.
  *
- * @param data NULL: the library does not know the data.
  * @return P2P_OK; P2P_EREFUSED: all files belong to other data.
  */
-p2p_status p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2p_data *data);
-/** The same with a digest of the caller. */
-p2p_status p2pi_checkpoints_bind_to(p2pi_checkpoints *self, const p2pi_rows_digest *digest);
+p2p_status p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2pi_rows_digest *digest);
 /** P2P_EREFUSED: the folder has files of an earlier run, which a new run must not replace. self may be NULL. */
 p2p_status p2pi_checkpoints_check_unused(const p2pi_checkpoints *self);
 

@@ -1,12 +1,11 @@
-#include "node/tables/loading.h"
-
+/* Reads the data of a node, and makes its problem. Sites with their own files first pool their columns. */
 #include "base/fail.h"
 #include "base/text.h"
 #include "data/data_read.h"
 #include "data/data_summary.h"
 #include "data/empty_columns.h"
-#include "node/tables/guarding.h"
-#include "node/tables/weights.h"
+#include "node/core/quorum.h"
+#include "node/tables/tables_state.h"
 #include "problem/problems.h"
 
 #include <math.h>
@@ -19,19 +18,13 @@ static const double farewell = 10;
 /* Seconds for which a site forwards the differences of the columns, after the problem has refused the pooled rows. */
 static const double flooding = 2;
 
-int
-p2pi_loading_attacks(const p2pi_machine *self)
-{
-    return self->given.attack != NULL && p2pi_attack_tactic(self->given.attack) == P2PI_TACTIC_DATA;
-}
-
 static p2p_status
-use_problem(p2pi_machine *self, p2p_problem *problem)
+use_problem(p2pi_tables *self, p2p_problem *problem)
 {
-    p2pi_node_state *node = &self->node;
+    const p2pi_node_state *node = self->node;
 
-    self->given.problem = problem;
-    node->dim = p2p_problem_dim(problem);
+    self->loaded.problem = problem;
+    *self->setup.dim = p2p_problem_dim(problem);
     if (p2p_problem_type(problem) != node->type)
         return p2p_fail(P2P_EINVAL, "node %u: the problem has %s vectors, the swarm's dtype is %s", node->rank,
                         p2p_dtype_name(p2p_problem_type(problem)), p2p_dtype_name(node->type));
@@ -40,90 +33,89 @@ use_problem(p2pi_machine *self, p2p_problem *problem)
 
 /* The validation problem of the program takes precedence. */
 static p2p_status
-make_validation(p2pi_machine *self, const char *spec)
+make_validation(p2pi_tables *self, const char *spec)
 {
-    const p2pi_node_state *node = &self->node;
+    const p2pi_node_state *node = self->node;
     p2p_status st;
 
-    if (self->given.held_out == NULL || self->given.validation != NULL)
+    if (self->held_out == NULL || self->loaded.validation != NULL)
         return P2P_OK;
-    st = p2p_problem_new(&self->given.own_validation, spec, self->given.held_out, node->type, 0, 1,
-                         (uint64_t)node->values->seed);
-    self->given.validation = self->given.own_validation;
+    st = p2p_problem_new(&self->own_validation, spec, self->held_out, node->type, 0, 1, (uint64_t)node->values->seed);
+    self->loaded.validation = self->own_validation;
     return st;
 }
 
 /* Keep the last error for end_if_due. */
 static p2p_status
-defer(p2pi_machine *self, p2p_status status)
+defer(p2pi_tables *self, p2p_status status)
 {
-    self->given.refusal.status = status;
-    self->given.refusal.since = self->node.now;
-    self->given.refusal.message = p2pi_arena_text(self->node.arena, p2p_last_error());
-    return self->given.refusal.message != NULL ? P2P_OK : P2P_ENOMEM;
+    self->loaded.refusal.status = status;
+    self->refused_at = self->node->now;
+    self->refusal = p2pi_arena_text(self->node->arena, p2p_last_error());
+    return self->refusal != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
 static p2p_status
-make_problem(p2pi_machine *self, const char *spec)
+make_problem(p2pi_tables *self, const char *spec)
 {
-    const p2pi_node_state *node = &self->node;
+    const p2pi_node_state *node = self->node;
     p2p_status st;
 
-    if (p2pi_loading_attacks(self) && (st = p2pi_data_flip_labels(self->given.data)) != P2P_OK)
+    if (self->setup.flips_labels && (st = p2pi_data_flip_labels(self->loaded.data)) != P2P_OK)
         return st;
-    st = p2p_problem_new(&self->given.own_problem, spec, self->given.data, node->type, node->rank,
+    st = p2p_problem_new(&self->own_problem, spec, self->loaded.data, node->type, node->rank,
                          p2p_swarm_size(node->swarm), (uint64_t)node->values->seed);
-    if (st == P2P_OK && (st = p2pi_guarding_problem(self, self->given.own_problem)) != P2P_OK)
+    if (st == P2P_OK && (st = p2pi_guarding_problem(self, self->own_problem)) != P2P_OK)
         return defer(self, st);
     if (st == P2P_OK)
         st = make_validation(self, spec);
-    return st == P2P_OK ? use_problem(self, self->given.own_problem) : p2pi_swarm_blame(node->swarm, "problem", st);
+    return st == P2P_OK ? use_problem(self, self->own_problem) : p2pi_swarm_blame(node->swarm, "problem", st);
 }
 
 p2p_status
-p2pi_loading_replace_problem(p2pi_machine *self, const char *spec)
+p2pi_loading_replace_problem(p2pi_tables *self, const char *spec)
 {
-    if (self->given.validation == self->given.own_validation)
-        self->given.validation = NULL;
-    self->given.problem = NULL;
-    p2p_problem_destroy(&self->given.own_validation);
-    p2p_problem_destroy(&self->given.own_problem);
+    if (self->loaded.validation == self->own_validation)
+        self->loaded.validation = NULL;
+    self->loaded.problem = NULL;
+    p2p_problem_destroy(&self->own_validation);
+    p2p_problem_destroy(&self->own_problem);
     return make_problem(self, spec);
 }
 
-/* The sums of the folds need all sites, and trust them (summaries.h). */
+/* The sums of the folds need all sites, and trust them (protocol/summaries.h). */
 static p2p_status
-check_folds(const p2pi_machine *self)
+check_folds(const p2pi_tables *self)
 {
-    const p2pi_node_state *node = &self->node;
+    const p2pi_node_state *node = self->node;
 
-    if (p2pi_quorum_allows_late(node) || node->tolerated > 0 || self->given.role != NULL)
+    if (p2pi_quorum_allows_late(node) || node->tolerated > 0 || self->setup.attack != NULL)
         return p2p_fail(P2P_EINVAL, "folds: expected all sites from the start, and no robust aggregator or attack");
     return p2pi_cross_validation_check(node->values->problem.s);
 }
 
 static p2p_status
-begin_validation(p2pi_machine *self, const p2pi_shard_rule *rule)
+begin_validation(p2pi_tables *self, const p2pi_shard_rule *rule)
 {
-    self->validation.holds_out = p2pi_partition_held_out(rule->validation, p2p_data_rows(self->given.data)) > 0;
+    self->validation.holds_out = p2pi_partition_held_out(rule->validation, p2p_data_rows(self->loaded.data)) > 0;
     self->validation.result = (p2p_validation){ .size = sizeof(p2p_validation), .loss = NAN, .auc = NAN };
     if (self->validation.holds_out || rule->folds > 0)
-        self->given.data->validation = &self->validation.result;
+        self->loaded.data->validation = &self->validation.result;
     if (rule->folds == 0)
         return P2P_OK;
-    return p2pi_cross_validation_new(&self->validation.folds, self->node.values->problem.s, self->given.data,
+    return p2pi_cross_validation_new(&self->validation.folds, self->node->values->problem.s, self->loaded.data,
                                      rule->folds);
 }
 
 /* Other errors of the scan quote cells. They stay at the site, and the other sites wait for its restart. */
 static p2p_status
-find_empty_column(p2pi_machine *self, p2p_status scanned)
+find_empty_column(p2pi_tables *self, p2p_status scanned)
 {
     char error[1024];
     p2p_status st;
 
     snprintf(error, sizeof error, "%s", p2p_last_error());
-    if ((st = p2pi_empty_column_refuse(self->node.values->data.s)) == P2P_OK)
+    if ((st = p2pi_empty_column_refuse(self->node->values->data.s)) == P2P_OK)
         return p2p_fail(scanned, "%s", error);
     return defer(self, st);
 }
@@ -137,9 +129,9 @@ can_use_own_table(const p2pi_problem_vt *problem)
 }
 
 static p2p_status
-read_data(p2pi_machine *self, const p2p_node_config *config)
+read_data(p2pi_tables *self, const p2p_node_config *config)
 {
-    const p2pi_node_state *node = &self->node;
+    const p2pi_node_state *node = self->node;
     const p2pi_description *v = node->values;
     const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
     const p2pi_problem_vt *problem = p2pi_problem_named(v->problem.s);
@@ -153,8 +145,8 @@ read_data(p2pi_machine *self, const p2p_node_config *config)
     if (rule.folds > 0 && (st = check_folds(self)) != P2P_OK)
         return st;
     if (!rule.own || !can_use_own_table(problem))
-        return p2pi_data_read(&self->given.data, &self->given.held_out, v->data.s, &shard);
-    if ((st = p2pi_own_table_scan(&self->given.scan, node->swarm, node->rank, &rule)) != P2P_OK)
+        return p2pi_data_read(&self->loaded.data, &self->held_out, v->data.s, &shard);
+    if ((st = p2pi_own_table_scan(&self->scan, node->swarm, node->rank, &rule)) != P2P_OK)
         return st == P2P_EPARSE ? find_empty_column(self, st) : st;
     if ((st = p2pi_guarding_table(self, config, &rule, &breach)) != P2P_OK)
         return st;
@@ -162,16 +154,15 @@ read_data(p2pi_machine *self, const p2p_node_config *config)
 }
 
 p2p_status
-p2pi_loading_begin(p2pi_machine *self, const p2p_node_config *config)
+p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config)
 {
-    p2pi_node_state *node = &self->node;
+    const p2pi_node_state *node = self->node;
     p2p_problem *problem = config->problem;
     const int reads = problem == NULL && node->values->data.s[0] != '\0';
     p2p_status st;
 
-    node->type = (p2p_dtype)node->values->dtype;
-    if (p2pi_loading_attacks(self) && !reads)
-        return p2p_fail(P2P_ENOTSUP, "%s: node %u has no data with labels", self->given.role->name, node->rank);
+    if (self->setup.flips_labels && !reads)
+        return p2p_fail(P2P_ENOTSUP, "%s: node %u has no data with labels", self->setup.attack, node->rank);
     if (!reads && (st = p2pi_site_limits_refuse_idle(config)) != P2P_OK)
         return st;
     if (problem != NULL)
@@ -181,54 +172,51 @@ p2pi_loading_begin(p2pi_machine *self, const p2p_node_config *config)
                                 p2p_fail(P2P_EINVAL, "shard %s: needs data", node->values->shard.s));
     if (reads && (st = read_data(self, config)) != P2P_OK)
         return p2pi_swarm_blame(node->swarm, "data", st);
-    return self->given.scan == NULL && self->given.refusal.status == P2P_OK
-               ? make_problem(self, node->values->problem.s)
-               : P2P_OK;
+    return self->scan == NULL && self->loaded.refusal.status == P2P_OK ? make_problem(self, node->values->problem.s)
+                                                                       : P2P_OK;
 }
 
 static void
-report_problem(const p2pi_machine *self)
+report_problem(const p2pi_tables *self)
 {
-    const p2p_problem *problem = self->given.problem;
+    const p2p_problem *problem = self->loaded.problem;
 
     p2pi_weights_report(self);
     if (problem == NULL || problem->data == NULL || !problem->data->whole->is_user_table)
         return;
     if (problem->notice != NULL)
-        p2pi_node_log(&self->node, 2, "%s", problem->notice);
-    if (problem->lacks_total && self->given.weights.of == NULL)
+        p2pi_node_log(self->node, 2, "%s", problem->notice);
+    if (problem->lacks_total && self->loaded.weights.of == NULL)
         p2pi_node_log(
-            &self->node, 1,
+            self->node, 1,
             "each site has the same weight, whatever its number of rows, because the total is not known: "
             "shard=own:rows=N gives each row the same weight, and weights=nodes confirms the present weights");
 }
 
 static void
-report_table(const p2pi_machine *self)
+report_table(const p2pi_tables *self)
 {
-    const p2p_data *data = self->given.data;
+    const p2p_data *data = self->loaded.data;
     p2pi_interpretation read;
 
-    if (self->given.scan != NULL)
-        p2pi_scan_interpret(self->given.scan, p2pi_profile_features(&self->given.scan->profile), &read);
+    if (self->scan != NULL)
+        p2pi_scan_interpret(self->scan, p2pi_profile_features(&self->scan->profile), &read);
     else if (data != NULL && data->schema.column_count > 0)
         read = data->whole->read;
     else
         return;
-    p2pi_node_log(&self->node, 2, "%s: %s", self->node.values->data.s, read.summary);
+    p2pi_node_log(self->node, 2, "%s: %s", self->node->values->data.s, read.summary);
     for (size_t i = 0; i < read.guesses.count; i++)
-        p2pi_node_log(&self->node, 2, "%s", read.guesses.text[i]);
+        p2pi_node_log(self->node, 2, "%s", read.guesses.text[i]);
 }
 
 void
-p2pi_loading_report(const p2pi_machine *self)
+p2pi_tables_start(p2pi_tables *self)
 {
+    self->started = self->node->now;
     report_table(self);
     p2pi_guarding_report(self);
     report_problem(self);
-    if (p2pi_role_wants_optimum(self->given.role) && self->given.role->optimum.data == NULL)
-        p2pi_node_log(&self->node, 2, "%s: this node cannot compute the honest optimum, so 0 stands in for it",
-                      self->given.role->name);
 }
 
 /* ---- pooled columns */
@@ -246,21 +234,21 @@ log_classes(const p2pi_node_state *node, const p2p_column *label)
 }
 
 static void
-log_differences(p2pi_machine *self)
+log_differences(p2pi_tables *self)
 {
     const p2pi_differences *all = p2pi_column_statistics_differences(self->column_statistics);
     char text[P2PI_NOTICE_MAX];
 
     for (size_t i = 0; i < all->count; i++)
-        if (p2pi_differences_add(self->given.logged, all->of[i]) &&
-            p2pi_differences_explain(all, i, &self->given.data->schema, text))
-            p2pi_node_log(&self->node, 1, "%s", text);
+        if (p2pi_differences_add(self->logged, all->of[i]) &&
+            p2pi_differences_explain(all, i, &self->loaded.data->schema, text))
+            p2pi_node_log(self->node, 1, "%s", text);
 }
 
 p2p_status
-p2pi_loading_read(p2pi_machine *self)
+p2pi_loading_read(p2pi_tables *self)
 {
-    const p2pi_node_state *node = &self->node;
+    const p2pi_node_state *node = self->node;
     const p2pi_profile *pooled = p2pi_column_statistics_result(self->column_statistics);
     p2pi_shard_rule rule;
     p2p_data *data;
@@ -268,12 +256,12 @@ p2pi_loading_read(p2pi_machine *self)
 
     if ((st = p2pi_partition_check(node->values->shard.s, &rule)) != P2P_OK)
         return st;
-    st = p2pi_site_read(&self->given.data, &self->given.held_out, self->given.scan, pooled, &rule);
+    st = p2pi_site_read(&self->loaded.data, &self->held_out, self->scan, pooled, &rule);
     if (st != P2P_OK) {
-        self->given.is_unreadable = 1;
+        self->loaded.is_unreadable = 1;
         return st;
     }
-    data = self->given.data;
+    data = self->loaded.data;
     if (node->tolerated > 0)
         p2pi_node_log(node, 2, "the sites have agreed on their columns: %zu features, with robust means and scaling",
                       data->schema.features);
@@ -286,23 +274,23 @@ p2pi_loading_read(p2pi_machine *self)
     data->schema.site_count = p2p_swarm_size(node->swarm);
     data->schema.site_rows = p2pi_column_statistics_rows(self->column_statistics);
     data->differences = p2pi_column_statistics_differences(self->column_statistics);
-    p2pi_scan_destroy(&self->given.scan);
-    if ((self->given.logged = p2pi_arena_take(node->arena, sizeof *self->given.logged)) == NULL)
+    p2pi_scan_destroy(&self->scan);
+    if ((self->logged = p2pi_arena_take(node->arena, sizeof *self->logged)) == NULL)
         return P2P_ENOMEM;
     log_differences(self);
     if ((st = begin_validation(self, &rule)) != P2P_OK ||
         (st = make_problem(self, node->values->problem.s)) != P2P_OK) {
-        self->given.refusal.is_private = 1;
-        return self->given.problem == NULL ? defer(self, st) : st;
+        self->loaded.refusal.is_private = 1;
+        return self->loaded.problem == NULL ? defer(self, st) : st;
     }
     report_problem(self);
     return P2P_OK;
 }
 
 static p2p_status
-read_pooled(p2pi_machine *self)
+read_pooled(p2pi_tables *self)
 {
-    const p2p_status st = p2pi_column_statistics_accept(self->column_statistics, &self->given.scan->profile);
+    const p2p_status st = p2pi_column_statistics_accept(self->column_statistics, &self->scan->profile);
 
     if (st != P2P_OK)
         return st;
@@ -312,53 +300,53 @@ read_pooled(p2pi_machine *self)
 
 /* If the sites write their labels differently, the advice of the problem, such as softmax, would be wrong. */
 static p2p_status
-refuse_problem(const p2pi_machine *self)
+refuse_problem(const p2pi_tables *self)
 {
-    const p2pi_differences *all = self->given.logged;
+    const p2pi_differences *all = self->logged;
     char text[P2PI_NOTICE_MAX];
 
     for (size_t i = 0; i < all->count && all->of[i].column == 0; i++)
         if ((all->of[i].kind == P2PI_DIFFERS_CASE || all->of[i].kind == P2PI_DIFFERS_LEVELS) &&
-            p2pi_differences_explain(all, i, &self->given.data->schema, text))
-            return p2p_fail(self->given.refusal.status,
+            p2pi_differences_explain(all, i, &self->loaded.data->schema, text))
+            return p2p_fail(self->loaded.refusal.status,
                             "node %u: the labels do not fit the problem: expected the same spelling at all sites; %s",
-                            self->node.rank, text);
-    return p2p_fail(self->given.refusal.status, "%s", self->given.refusal.message);
+                            self->node->rank, text);
+    return p2p_fail(self->loaded.refusal.status, "%s", self->refusal);
 }
 
 static p2p_status
-end_if_due(const p2pi_machine *self)
+end_if_due(const p2pi_tables *self, int is_greeted)
 {
-    const p2pi_node_state *node = &self->node;
+    const p2pi_node_state *node = self->node;
     const double longest = node->values->connect_timeout / 2;
 
-    if (self->given.logged != NULL)
-        return node->now - self->given.refusal.since < fmin(flooding, longest) ? P2P_OK : refuse_problem(self);
-    if (!p2pi_handshake_complete(self->handshake) && node->now - self->clock.started < fmin(farewell, longest))
+    if (self->logged != NULL)
+        return node->now - self->refused_at < fmin(flooding, longest) ? P2P_OK : refuse_problem(self);
+    if (!is_greeted && node->now - self->started < fmin(farewell, longest))
         return P2P_OK;
-    return p2p_fail(self->given.refusal.status, "node %u: %s", node->rank, self->given.refusal.message);
+    return p2p_fail(self->loaded.refusal.status, "node %u: %s", node->rank, self->refusal);
 }
 
 /* The sums are added after all handshakes, so that the reason of a refusal reaches every neighbour. */
 p2p_status
-p2pi_loading_advance(p2pi_machine *self)
+p2pi_tables_advance(p2pi_tables *self, int is_greeted)
 {
-    const p2pi_scan *scan = self->given.scan;
+    const p2pi_scan *scan = self->scan;
     p2p_status st;
 
-    if (self->column_statistics == NULL || self->node.phase == P2PI_ENDED)
+    if (self->column_statistics == NULL || self->node->phase == P2PI_ENDED)
         return P2P_OK;
-    if (self->given.refusal.status != P2P_OK && self->given.logged == NULL)
-        return end_if_due(self);
-    if (self->node.masked) /* masked_start.c pools the columns */
-        return self->given.refusal.status != P2P_OK ? end_if_due(self) : P2P_OK;
-    if (scan != NULL && p2pi_handshake_complete(self->handshake) &&
+    if (self->loaded.refusal.status != P2P_OK && self->logged == NULL)
+        return end_if_due(self, is_greeted);
+    if (self->pooling.roll_call != NULL) /* masked_pooling.c pools the columns */
+        return self->loaded.refusal.status != P2P_OK ? end_if_due(self, is_greeted) : P2P_OK;
+    if (scan != NULL && is_greeted &&
         (st = p2pi_column_statistics_add(self->column_statistics, &scan->profile)) != P2P_OK)
         return st;
     if (scan != NULL && p2pi_column_statistics_result(self->column_statistics) != NULL)
         return read_pooled(self);
     p2pi_column_statistics_send(self->column_statistics);
-    if (self->given.logged != NULL)
+    if (self->logged != NULL)
         log_differences(self);
-    return self->given.refusal.status != P2P_OK ? end_if_due(self) : P2P_OK;
+    return self->loaded.refusal.status != P2P_OK ? end_if_due(self, is_greeted) : P2P_OK;
 }

@@ -2,11 +2,9 @@
 #ifndef P2PI_ROWS_DIGEST_H
 #define P2PI_ROWS_DIGEST_H
 
-#include <p2popt/data.h>
+#include "node/state/checkpoints.h"
 
-typedef struct {
-    uint8_t bytes[32];
-} p2pi_rows_digest;
+#include <p2popt/data.h>
 
 /** BLAKE2b of the rows and the columns in their order, of the labels, and of the number of rows of all nodes. */
 p2pi_rows_digest p2pi_rows_digest_of(const p2p_data *data);

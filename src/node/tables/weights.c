@@ -1,9 +1,16 @@
-#include "node/tables/weights.h"
-
+/*
+ * With weights=samples, f_i includes the weight n m_i / N. These weights have the mean 1 only over all N rows. If the
+ * nodes in reach have the mean weight c, their objective is mean(f_i) / c + psi. The method finds its minimiser if it
+ * multiplies the common regulariser psi by c. Its step sizes stay valid, because the f_i do not change.
+ *
+ * With the key tolerate, the weights w_i of p2p_swarm_weights replace those of the problem. If the aggregator takes
+ * weights, it gets them, and the gradients have none. Otherwise the gradient of a node includes n w_i.
+ */
 #include "aggregate/aggregator_family.h"
 #include "base/text.h"
 #include "data/dataset.h"
 #include "data/partition.h"
+#include "node/tables/tables_state.h"
 #include "problem/problems.h"
 #include "swarm/tolerate.h"
 
@@ -14,24 +21,24 @@ static const double row_margin = 1.25; /* factor by which a table may differ fro
 /* ---- the key tolerate */
 
 p2p_status
-p2pi_weights_find(p2pi_machine *self)
+p2pi_weights_find(p2pi_tables *self)
 {
-    const p2pi_node_state *node = &self->node;
+    const p2pi_node_state *node = self->node;
     const size_t nodes = p2p_swarm_size(node->swarm);
     double *weights;
     p2p_status st;
 
-    self->given.weights.factor = 1;
+    self->loaded.weights.factor = 1;
     if (node->values->tolerate == 0)
         return P2P_OK;
     if ((weights = p2pi_arena_array(node->arena, nodes, sizeof *weights)) == NULL)
         return P2P_ENOMEM;
-    if ((st = p2p_swarm_weights(node->swarm, self->given.problem, nodes, weights)) != P2P_OK)
+    if ((st = p2p_swarm_weights(node->swarm, self->loaded.problem, nodes, weights)) != P2P_OK)
         return st;
-    self->given.weights.of = weights;
-    self->given.weights.by_rule = p2pi_aggregator_is_for_gradients(node->values->aggregator.s);
-    self->given.weights.factor =
-        (self->given.weights.by_rule ? 1 : (double)nodes * weights[node->rank]) / self->given.problem->weight;
+    self->loaded.weights.of = weights;
+    self->loaded.weights.by_rule = p2pi_aggregator_is_for_gradients(node->values->aggregator.s);
+    self->loaded.weights.factor =
+        (self->loaded.weights.by_rule ? 1 : (double)nodes * weights[node->rank]) / self->loaded.problem->weight;
     return P2P_OK;
 }
 
@@ -53,52 +60,51 @@ compare_rows(const p2pi_node_state *node, size_t samples)
 }
 
 void
-p2pi_weights_report(const p2pi_machine *self)
+p2pi_weights_report(const p2pi_tables *self)
 {
     char list[300] = "";
 
-    if (self->given.weights.of == NULL)
+    if (self->loaded.weights.of == NULL)
         return;
-    for (size_t rank = 0; rank < p2p_swarm_size(self->node.swarm) && rank < 24; rank++)
-        p2pi_text_append(list, sizeof list, " %.3g", self->given.weights.of[rank]);
-    p2pi_node_log(&self->node, 2, "weights of the sites:%s%s", list,
-                  p2p_swarm_size(self->node.swarm) > 24 ? " ..." : "");
-    compare_rows(&self->node, p2p_problem_samples(self->given.problem));
+    for (size_t rank = 0; rank < p2p_swarm_size(self->node->swarm) && rank < 24; rank++)
+        p2pi_text_append(list, sizeof list, " %.3g", self->loaded.weights.of[rank]);
+    p2pi_node_log(self->node, 2, "weights of the sites:%s%s", list,
+                  p2p_swarm_size(self->node->swarm) > 24 ? " ..." : "");
+    compare_rows(self->node, p2p_problem_samples(self->loaded.problem));
 }
 
 /* ---- the nodes in reach */
 
 static double
-mean_of_tolerate(const p2pi_machine *self)
+mean_of_tolerate(const p2pi_tables *self, const p2pi_absences *absences)
 {
-    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
-    const size_t nodes = p2p_swarm_size(self->node.swarm);
+    const size_t nodes = p2p_swarm_size(self->node->swarm);
     double sum = 0, present = 0;
 
     for (uint32_t rank = 0; rank < nodes; rank++)
-        if (rank == self->node.rank || !p2pi_absences_lacks(absences, rank)) {
-            sum += self->given.weights.of[rank];
+        if (rank == self->node->rank || !p2pi_absences_lacks(absences, rank)) {
+            sum += self->loaded.weights.of[rank];
             present++;
         }
-    return self->given.weights.by_rule ? 1 : (double)nodes * sum / present;
+    return self->loaded.weights.by_rule ? 1 : (double)nodes * sum / present;
 }
 
+/* Returns 1 if the rows of a node in reach are not known. */
 static double
-mean_weight(const p2pi_machine *self, const p2p_data *data)
+mean_of_rows(const p2pi_tables *self, const p2pi_absences *absences, const p2p_data *data)
 {
-    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
-    const size_t nodes = p2p_swarm_size(self->node.swarm);
+    const size_t nodes = p2p_swarm_size(self->node->swarm);
     p2pi_shard_rule rule = { 0 };
     size_t present = 0, rows = 0;
 
     /* The count of a site with its own file includes the rows that it holds out. It may be forged. */
-    if (data->schema.site_count != nodes || (data->own && self->node.tolerated > 0) ||
-        (data->own && p2pi_partition_check(self->node.values->shard.s, &rule) != P2P_OK))
+    if (data->schema.site_count != nodes || (data->own && self->node->tolerated > 0) ||
+        (data->own && p2pi_partition_check(self->node->values->shard.s, &rule) != P2P_OK))
         return 1;
     for (uint32_t rank = 0; rank < nodes; rank++) {
         const size_t count = data->schema.site_rows[rank];
 
-        if (rank != self->node.rank && p2pi_absences_lacks(absences, rank))
+        if (rank != self->node->rank && p2pi_absences_lacks(absences, rank))
             continue;
         if (count == 0)
             return 1;
@@ -108,13 +114,10 @@ mean_weight(const p2pi_machine *self, const p2p_data *data)
     return (double)nodes * (double)rows / ((double)present * (double)data->total);
 }
 
-void
-p2pi_weights_update(p2pi_machine *self)
+double
+p2pi_tables_weigh(const p2pi_tables *self, const p2pi_absences *absences, double *mean_weight)
 {
-    if (self->node.phase != P2PI_RUNNING)
-        return;
-    if (self->given.problem->weighs_samples)
-        self->node.mean_weight = mean_weight(self, self->given.problem->data);
-    p2pi_engine_weigh_regulariser(self->engine,
-                                  self->given.weights.of != NULL ? mean_of_tolerate(self) : self->node.mean_weight);
+    if (self->loaded.problem->weighs_samples)
+        *mean_weight = mean_of_rows(self, absences, self->loaded.problem->data);
+    return self->loaded.weights.of != NULL ? mean_of_tolerate(self, absences) : *mean_weight;
 }
