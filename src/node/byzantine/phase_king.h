@@ -6,6 +6,9 @@
  * An honest king claims the (2 f + 1)-th lowest result, which is in all ranges if there are more than 4 f nodes. From then
  * on, all ranges are one point. With any number of nodes, a result stays between two honest ones.
  *
+ * common_inputs.h cannot replace this protocol. Its waves have their own time limits, so a Byzantine node could delay
+ * the start beyond the limit of quorum.h. It also needs all its waves if every node is honest. This protocol then needs two.
+ *
  * This is a variant of the phase king protocol: Berman, Garay, ICALP 1989.
  */
 #ifndef P2PI_PHASE_KING_H
