@@ -27,7 +27,6 @@ AC_DEFUN([P2P_REPLACEABLE_FEATURES], [
   P2P_CHECK_FEATURE([memfd_create], [sys/mman.h], [return memfd_create("", MFD_CLOEXEC);])
   P2P_CHECK_FEATURE([ofd_locks], [fcntl.h], [return F_OFD_SETLK;])
   P2P_CHECK_FEATURE([pipe2], [unistd.h], [(void)pipe2; return pipe2((int[2]){ 0 }, 0);])
-  P2P_CHECK_FEATURE([ppoll], [poll.h], [(void)ppoll; return ppoll(0, 0, 0, 0);])
   P2P_CHECK_FEATURE([prctl], [sys/prctl.h], [return prctl(PR_SET_PDEATHSIG | PR_SET_DUMPABLE, 0);])
   P2P_CHECK_FEATURE([sched_getaffinity], [sched.h],
     [cpu_set_t set; return sched_getaffinity(0, sizeof set, &set) + CPU_COUNT(&set);])

@@ -5,6 +5,7 @@
 #include "common/completion.h"
 #include "common/output_file.h"
 #include "common/plugin_arguments.h"
+#include "common/signals.h"
 #include "common/terminal.h"
 #include "lab_commands.h"
 
@@ -114,7 +115,7 @@ test_claims(testing *t, const claim *claims, size_t count)
     if (t->output != NULL && !succeeds(t, begin_table(t)))
         return;
     trial_pool_prepare();
-    for (; tested < count && !trial_pool_is_stopped(); tested++) {
+    for (; tested < count && !signals_stopped(); tested++) {
         if (tested > 0 && !t->all)
             putchar('\n');
         test_claim(t, &claims[tested]);

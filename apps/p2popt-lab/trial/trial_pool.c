@@ -1,9 +1,8 @@
 #include "trial/trial_pool.h"
 
-#include "common/terminal.h"
+#include "common/signals.h"
 
 #include <inttypes.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,27 +14,12 @@ struct trial_record {
     char words[]; /* with the seed */
 };
 
-static volatile sig_atomic_t stop;
-
-static void
-on_signal(int number)
-{
-    (void)number;
-    stop = 1;
-}
-
 void
 trial_pool_prepare(void)
 {
-    terminal_catch_signals(on_signal);
+    signals_watch();
     /* Otherwise OpenBLAS starts threads before main, which spin for a third of a short trial. */
     setenv("OPENBLAS_NUM_THREADS", "1", 0);
-}
-
-int
-trial_pool_is_stopped(void)
-{
-    return stop;
 }
 
 static int
@@ -91,10 +75,10 @@ end_job(trial_pool *self, size_t slot)
 static p2p_status
 finish_one(trial_pool *self)
 {
-    const size_t slot = stop ? self->jobs : job_wait(self->job, self->jobs);
+    const size_t slot = signals_stopped() ? self->jobs : job_wait(self->job, self->jobs);
     p2p_status st;
 
-    if (stop)
+    if (signals_stopped())
         return p2p_fail(P2P_EIO, "stopped by a signal");
     if (slot == self->jobs) /* another child of this process has ended */
         return P2P_OK;

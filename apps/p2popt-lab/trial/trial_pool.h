@@ -28,8 +28,6 @@ typedef struct {
 
 /** Prepare the process for trials. After SIGINT, SIGTERM or SIGHUP, all pools fail, and remove their temporary files. */
 void trial_pool_prepare(void);
-/** Returns 1 after such a signal. */
-int trial_pool_is_stopped(void);
 
 /**
  * Start a command with a seed, unless it has run before. The call waits if all jobs are busy.

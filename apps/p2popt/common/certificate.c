@@ -85,7 +85,6 @@ certificate_write(const char *path, const char *name, const p2p_identity *identi
         unlink(path);
         return st;
     }
-    zsys_handler_set(NULL); /* czmq would take SIGINT */
     zmq_z85_decode(public_key, identity->public_key);
     zmq_z85_decode(secret_key, identity->secret_key);
     certificate = zcert_new_from(public_key, secret_key);

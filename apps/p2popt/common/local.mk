@@ -35,6 +35,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/shell_word.c %D%/shell_word.h \
 	%D%/short_form.c %D%/short_form.h \
 	%D%/side_thread.c %D%/side_thread.h \
+	%D%/signals.c %D%/signals.h \
 	%D%/site_weights.c %D%/site_weights.h \
 	%D%/swarm_arguments.c %D%/swarm_arguments.h \
 	%D%/swarm_part.c %D%/swarm_part.h \

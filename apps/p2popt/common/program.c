@@ -5,14 +5,15 @@
 #include "common/help.h"
 #include "common/job.h"
 #include "common/output_file.h"
+#include "common/signals.h"
 #include "config.h"
 #include "dense.h"
 #include "os_memory.h"
 #include "os_process.h"
 
+#include <czmq.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -83,8 +84,8 @@ prepare_process(void)
 {
     static char error_line[16384];
 
-    /* A write beyond the file size limit then fails with EFBIG, like a write to a full disk. */
-    signal(SIGXFSZ, SIG_IGN);
+    signals_prepare();
+    zsys_handler_set(NULL); /* czmq would take SIGINT and SIGTERM */
     fill_standard_descriptors();
     /* Nodes often share a terminal or a log. Each line is one write, however many calls print it. */
     setvbuf(stderr, error_line, _IOLBF, sizeof error_line);

@@ -1,15 +1,15 @@
 #include "common/side_thread.h"
 
 #include "common/command.h"
+#include "common/signals.h"
 
 #include <math.h>
-#include <signal.h>
 
 int
 side_thread_start(side_thread *self, void *(*work)(void *), void *user)
 {
     pthread_condattr_t monotonic;
-    sigset_t all, before;
+    sigset_t before;
     int error;
 
     *self = (side_thread){ .lock = PTHREAD_MUTEX_INITIALIZER };
@@ -17,10 +17,9 @@ side_thread_start(side_thread *self, void *(*work)(void *), void *user)
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_cond_init(&self->woken, &monotonic);
     pthread_condattr_destroy(&monotonic);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    signals_block(&before);
     error = pthread_create(&self->thread, NULL, work, user);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    signals_restore(&before);
     self->running = error == 0;
     return error;
 }

@@ -2,7 +2,6 @@
 
 #include "os_descriptor.h"
 
-#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -130,16 +129,4 @@ terminal_command(FILE *out, int indent, const char *line)
                 length, line, goes_on ? " \\" : "", terminal_colour(out, STYLE_PLAIN));
         line += length + goes_on;
     }
-}
-
-void
-terminal_catch_signals(void (*handler)(int))
-{
-    const struct sigaction action = { .sa_handler = handler };
-    struct sigaction hangup;
-
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
-    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
-        sigaction(SIGHUP, &action, NULL);
 }

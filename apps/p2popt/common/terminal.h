@@ -1,4 +1,4 @@
-/* The terminal of the user: colours, the line width, and the signals that stop a command. */
+/* The terminal of the user: colours and the line width. */
 #ifndef TERMINAL_H
 #define TERMINAL_H
 
@@ -35,8 +35,5 @@ void terminal_field(FILE *out, int column, const char *label, const char *format
 
 /** Print "$ LINE" after `indent` spaces. A long line continues after a backslash, so that a shell still reads it. */
 void terminal_command(FILE *out, int indent, const char *line);
-
-/** Set the handler of SIGINT, SIGTERM and SIGHUP. It interrupts system calls. After nohup, SIGHUP stays ignored. */
-void terminal_catch_signals(void (*handler)(int));
 
 #endif

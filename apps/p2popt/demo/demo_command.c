@@ -1,11 +1,11 @@
 /* p2popt demo: runs that show the effects of compression, of a failure and of an attack. */
 #include "commands.h"
+#include "common/signals.h"
 #include "common/temporary_folder.h"
 #include "common/terminal.h"
 #include "demo/demo_story.h"
 #include "plot/runs_page.h"
 
-#include <signal.h>
 #include <stdio.h>
 
 enum { OPTION_OUTPUT = 256, OPTION_WEB };
@@ -17,13 +17,6 @@ static const command_option options[] = {
     FORCE_OPTION,
     { NULL, 0, NULL, NULL },
 };
-
-/* The signal interrupts the wait for a step, so that the demo can end its processes and remove its folder. */
-static void
-on_signal(int number)
-{
-    (void)number;
-}
 
 static void
 print_next_steps(void)
@@ -66,7 +59,7 @@ run(int argc, char **argv)
         else
             folder = optarg;
     command_no_operands(&demo_command, argc, argv);
-    terminal_catch_signals(on_signal);
+    signals_watch();
     if (folder == NULL && page.wanted && (st = temporary_folder_make(&temporary, "demo")) == P2P_OK)
         folder = temporary.path;
     if (st == P2P_OK && (st = demo_story_run(steps, folder)) == P2P_OK)

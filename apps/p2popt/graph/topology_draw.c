@@ -2,11 +2,11 @@
 #include "graph/topology_draw.h"
 
 #include "common/output_file.h"
+#include "common/signals.h"
 #include "os_descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,7 +86,7 @@ lay_out(const p2p_topology *topology, const char *engine, char *option, int outp
                         engine, strerror(error));
     }
     /* The exit status reports an early end of the program. This process must get no signal. */
-    signal(SIGPIPE, SIG_IGN);
+    signals_ignore_broken_pipes();
     if ((stream = fdopen(ends[1], "w")) == NULL)
         close(ends[1]);
     else {

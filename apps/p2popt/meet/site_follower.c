@@ -1,13 +1,13 @@
 #include "meet/site_follower.h"
 
 #include "common/progress.h"
+#include "common/signals.h"
 #include "common/terminal.h"
 #include "meet/site_generation.h"
 #include "os_process.h"
 
 #include <errno.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,7 +38,7 @@ start_node(site_meeting *site, int is_continued)
     pid_t pid;
 
     fflush(NULL);
-    terminal_catch_signals(SIG_DFL);
+    signals_release();
     if ((pid = fork()) == 0) {
         p2pi_os_end_with_parent();
         exit(is_continued ? site_generation_run(site) : site_meeting_run_node(site));
@@ -46,7 +46,7 @@ start_node(site_meeting *site, int is_continued)
     if (pid < 0)
         return p2p_fail(P2P_EIO, "the process of the node cannot be started: %s", strerror(errno));
     child = pid;
-    terminal_catch_signals(forward);
+    signals_catch(forward);
     if (site->meeting.listen_fd > 0)
         close(site->meeting.listen_fd);
     site->saving.start = NULL;

@@ -6,17 +6,15 @@
 #include "common/plugin_arguments.h"
 #include "common/progress.h"
 #include "common/shell_word.h"
+#include "common/signals.h"
 #include "common/terminal.h"
 #include "meet/dialogue.h"
 #include "operate/control_socket.h"
 #include "operate/log_level.h"
 
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-static volatile sig_atomic_t is_interrupted;
 
 /* ---- options */
 
@@ -150,32 +148,12 @@ site_meeting_expect_no_node(const site_meeting *self)
 
 /* ---- the meeting */
 
-static void
-on_signal(int number)
-{
-    (void)number;
-    is_interrupted = 1;
-}
-
-/* A second signal ends the process at once. An ignored one stays ignored, as after nohup. */
-static void
-handle_signals(void (*handler)(int))
-{
-    static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
-    const struct sigaction action = { .sa_handler = handler, .sa_flags = (int)SA_RESETHAND };
-    struct sigaction before;
-
-    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
-        if (sigaction(numbers[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN)
-            sigaction(numbers[i], &action, NULL);
-}
-
 static p2p_status
 on_wait(void *user)
 {
     (void)user;
     progress_postpone();
-    return is_interrupted ? p2p_fail(P2P_EUSER, "stopped before the swarm was complete") : P2P_OK;
+    return signals_stopped() ? p2p_fail(P2P_EUSER, "stopped before the swarm was complete") : P2P_OK;
 }
 
 static void
@@ -210,8 +188,8 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
         exit(command_usage_error(self->cmd, "there is no terminal for the questions: expected one, or --yes"));
     st = saving_prepare(&self->saving, &(p2p_node_config){ 0 });
     saving_clear(&self->saving);
-    handle_signals(on_signal);
-    signal(SIGPIPE, SIG_IGN); /* a script may read only the first tickets */
+    signals_watch_once();
+    signals_ignore_broken_pipes(); /* a script may read only the first tickets */
     if (st != P2P_OK)
         exit(command_failure(self->cmd, st));
     self->review.folder = self->folder.path;
@@ -256,7 +234,7 @@ site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status)
         status = write_folder(self, *swarm);
     p2p_identity_clear(&self->identity);
     p2p_swarm_destroy(swarm);
-    handle_signals(SIG_DFL);
+    signals_release();
     return status == P2P_OK ? EXIT_OK : command_failure(self->cmd, status);
 }
 
@@ -306,7 +284,7 @@ site_meeting_run_node(site_meeting *self)
     if (site_meeting_argument(self, "control") == NULL && control_socket_is_possible(self->folder.control))
         site_meeting_pass(self, "control", self->folder.control);
     print_restart(self);
-    if (is_interrupted) /* while the last messages of the meeting were on their way */
+    if (signals_stopped()) /* while the last messages of the meeting were on their way */
         return command_failure(self->cmd, p2p_fail(P2P_EUSER, "stopped before the node has started"));
     progress_postpone();
     snprintf(descriptor, sizeof descriptor, "%d", self->meeting.listen_fd);

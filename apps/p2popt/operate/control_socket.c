@@ -1,11 +1,11 @@
 #include "operate/control_socket.h"
 
+#include "common/signals.h"
 #include "operate/node_health.h"
 #include "os_descriptor.h"
 
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -183,7 +183,7 @@ p2p_status
 control_socket_new(control_socket **out, controlled_node subject, const char *path)
 {
     control_socket *self = calloc(1, sizeof *self);
-    sigset_t all, before;
+    sigset_t before;
     p2p_status st;
     int error;
 
@@ -194,10 +194,9 @@ control_socket_new(control_socket **out, controlled_node subject, const char *pa
     self->fd = -1;
     if ((st = address_of(path, &self->at)) == P2P_OK && (st = open_socket(self)) == P2P_OK) {
         /* Signals are for the node's thread. */
-        sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, &before);
+        signals_block(&before);
         error = pthread_create(&self->thread, NULL, serve, self);
-        pthread_sigmask(SIG_SETMASK, &before, NULL);
+        signals_restore(&before);
         if (error == 0) {
             *out = self;
             return P2P_OK;

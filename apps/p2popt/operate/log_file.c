@@ -1,8 +1,9 @@
 #include "operate/log_file.h"
 
+#include "common/signals.h"
+
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -39,15 +40,13 @@ on_hangup(int number)
 p2p_status
 log_file_open(const char *path)
 {
-    const struct sigaction action = { .sa_handler = on_hangup, .sa_flags = SA_RESTART };
-
     file = path;
     before = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     if (!take_over()) {
         file = NULL;
         return p2p_fail(P2P_EIO, "log %s: %s", path, strerror(errno));
     }
-    sigaction(SIGHUP, &action, NULL);
+    signals_take_hangup(on_hangup);
     return P2P_OK;
 }
 

@@ -5,6 +5,7 @@
 #include "common/json_output.h"
 #include "common/output_file.h"
 #include "common/progress.h"
+#include "common/signals.h"
 #include "common/terminal.h"
 #include "operate/control_socket.h"
 #include "operate/earlier_result.h"
@@ -28,7 +29,6 @@
 #include <math.h>
 #include <p2popt/unstable/masks.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -87,34 +87,10 @@ on_signal(int number)
 
     if (reading != NULL)
         end_while_reading(reading);
-    if (signalled && !has_rounds) {
-        signal(number, SIG_DFL);
-        raise(number);
-    }
+    if (signalled && !has_rounds)
+        signals_die(number);
     signalled = 1;
     p2p_node_suspend(running);
-}
-
-/* A log file takes SIGHUP for itself. After nohup, that signal stays ignored. */
-static void
-catch_signals(const node_run *run)
-{
-    const int under_run = run->request.report_fd >= 0;
-    struct sigaction action = { .sa_handler = under_run || run->request.is_launched ? on_signal_of_run : on_signal };
-    struct sigaction before;
-    sigset_t mask;
-
-    sigaction(SIGTERM, &action, NULL);
-    if (!under_run)
-        sigaction(SIGINT, &action, NULL);
-    if (!under_run && run->request.log == NULL && sigaction(SIGHUP, NULL, &before) == 0 &&
-        before.sa_handler != SIG_IGN)
-        sigaction(SIGHUP, &action, NULL);
-    action.sa_handler = SIG_IGN;
-    sigaction(SIGPIPE, &action, NULL);
-    sigemptyset(&mask);
-    sigaddset(&mask, SIGTERM);
-    sigprocmask(SIG_UNBLOCK, &mask, NULL);
 }
 
 /* The page of a masked run may be shown to other sites, so it has no values of this site alone. */
@@ -216,7 +192,7 @@ on_round(void *user, uint32_t round)
     node_run *run = user;
 
     if (run->request.kill_after > 0 && round >= run->request.kill_after)
-        raise(SIGKILL);
+        signals_die(SIGKILL);
     has_rounds = 1;
     service_works();
     if (run->request.output != NULL) {
@@ -402,7 +378,8 @@ run_node(node_run *run)
         st = saving_prepare(&run->request.saving, &config);
     site_prepare(&run->request.site, run->request.output, &config);
     reading = run;
-    catch_signals(run);
+    signals_catch(run->request.report_fd >= 0 || run->request.is_launched ? on_signal_of_run : on_signal);
+    signals_ignore_broken_pipes();
     if (st == P2P_OK && (st = open_folders(run)) == P2P_OK && config.values)
         st = node_validation_open(&run->validation, run->swarm);
     config.validation = run->validation.problem;

@@ -34,7 +34,6 @@ read_certificate(listed_site *site, const char *file)
     zconfig_t *config;
     p2p_status st = P2P_OK;
 
-    zsys_handler_set(NULL); /* czmq would take SIGINT */
     config = zconfig_load(file);
     site->file = file;
     if (config == NULL || !copy_key(site->key, zconfig_get(config, "/curve/public-key", "")))

@@ -1,9 +1,9 @@
 #include "operate/status_page.h"
 
 #include "common/certificate.h"
+#include "common/signals.h"
 #include "web/swarm_poll.h"
 
-#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -14,15 +14,6 @@ typedef struct {
     p2p_identity identity;
     size_t rank; /* of the identity; 0 without security */
 } member;
-
-static volatile sig_atomic_t interrupted;
-
-static void
-on_signal(int number)
-{
-    (void)number;
-    interrupted = 1;
-}
 
 static p2p_status
 on_stop(void *user)
@@ -68,16 +59,14 @@ find_identity(member *self, const char *description)
 static p2p_status
 serve(member *self, web_page *page)
 {
-    const struct sigaction action = { .sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND };
     const dashboard_subject subject = { .command = "status", .swarm = self->swarm, .rank = self->rank };
     swarm_poll *poll = NULL;
     p2p_status st;
 
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
+    signals_watch_once();
     if ((st = web_page_open(page, &subject, on_stop, self)) == P2P_OK)
         st = swarm_poll_new(&poll, self->swarm, &self->identity, NO_RANK, page->board);
-    while (st == P2P_OK && !interrupted) {
+    while (st == P2P_OK && !signals_stopped()) {
         dashboard_point_of_means(page->board);
         sleep(1);
     }

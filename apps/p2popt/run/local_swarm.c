@@ -3,11 +3,11 @@
 #include "common/certificate.h"
 #include "common/command.h"
 #include "common/plugin_arguments.h"
+#include "common/signals.h"
 #include "common/temporary_folder.h"
 #include "os_descriptor.h"
 #include "os_file.h"
 #include "os_process.h"
-#include "os_wait.h"
 #include "run/report_pipe.h"
 
 #include <arpa/inet.h>
@@ -243,9 +243,7 @@ spawn_with_blocked_signals(pid_t *pid, char **argv, const posix_spawn_file_actio
 
     if (error != 0)
         return error;
-    sigemptyset(&blocked);
-    sigaddset(&blocked, SIGINT);
-    sigaddset(&blocked, SIGTERM);
+    signals_shield(&blocked);
     posix_spawnattr_setsigmask(&attributes, &blocked);
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
     error = posix_spawn(pid, p2pi_os_own_program(), actions, &attributes, argv, environ);
@@ -469,11 +467,11 @@ end_stuck(local_swarm *self)
 
 /* Wait for something to read, a signal, or a fifth of a second. */
 static void
-wait_for_news(local_swarm *self, const sigset_t *open_mask)
+wait_for_news(local_swarm *self)
 {
     for (size_t rank = 0; rank < self->nodes; rank++)
         self->polled[rank] = (struct pollfd){ self->children[rank].report_fd, POLLIN, 0 };
-    if (p2pi_os_poll(self->polled, self->nodes, 200, open_mask) <= 0)
+    if (poll(self->polled, self->nodes, 200) <= 0)
         return;
     for (size_t rank = 0; rank < self->nodes; rank++)
         if (self->polled[rank].revents != 0)
@@ -481,7 +479,7 @@ wait_for_news(local_swarm *self, const sigset_t *open_mask)
 }
 
 static void
-listen_to_all(local_swarm *self, volatile sig_atomic_t *interrupts, const sigset_t *open_mask)
+listen_to_all(local_swarm *self, volatile sig_atomic_t *interrupts)
 {
     sig_atomic_t answered = 0;
 
@@ -495,7 +493,7 @@ listen_to_all(local_swarm *self, volatile sig_atomic_t *interrupts, const sigset
             if (first)
                 self->handlers->stopping(self->handlers->user);
         }
-        wait_for_news(self, open_mask);
+        wait_for_news(self);
         end_stuck(self);
     }
 }
@@ -516,23 +514,15 @@ p2p_status
 local_swarm_run(local_swarm *self, const char *log_level, const saving_arguments *saving,
                 const local_swarm_handlers *handlers, volatile sig_atomic_t *interrupts)
 {
-    sigset_t blocked, before;
     p2p_status st;
 
     self->handlers = handlers;
     self->log_level = log_level;
     self->saving = *saving;
     setenv("OPENBLAS_NUM_THREADS", "1", 1);
-    /* Signals are let in while waiting only, so that none is missed between a look at the count and the wait. */
-    sigemptyset(&blocked);
-    sigaddset(&blocked, SIGINT);
-    sigaddset(&blocked, SIGTERM);
-    sigaddset(&blocked, SIGHUP);
-    sigprocmask(SIG_BLOCK, &blocked, &before);
     st = start_all(self);
     if (st == P2P_OK)
-        listen_to_all(self, interrupts, &before);
-    sigprocmask(SIG_SETMASK, &before, NULL);
+        listen_to_all(self, interrupts);
     return st == P2P_OK && self->objector != NULL ? objection(self) : st;
 }
 

@@ -5,8 +5,8 @@
 #include "common/known_optimum.h"
 #include "common/local_objective.h"
 #include "common/progress.h"
+#include "common/signals.h"
 #include "common/swarm_part.h"
-#include "common/terminal.h"
 #include "operate/log_level.h"
 #include "run/folder_lock.h"
 #include "run/local_swarm.h"
@@ -15,7 +15,6 @@
 #include "run/run_results.h"
 #include "run/tolerated_nodes.h"
 
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,7 +27,10 @@ static const local_run *_Atomic unstarted; /* the run until its nodes start; NUL
 
 /* ---- signals and the events of the nodes */
 
-/* Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. */
+/*
+ * Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. In a run without
+ * processes, a second signal has no effect, because no other process could write the model.
+ */
 static void
 on_signal(int number)
 {
@@ -47,14 +49,6 @@ on_signal(int number)
     stop = 1;
     if (interrupts < 2)
         interrupts++;
-}
-
-/* Without processes, a second signal has no effect, because no other process could write the model. */
-static void
-catch_signals(void)
-{
-    terminal_catch_signals(on_signal);
-    signal(SIGPIPE, SIG_IGN);
 }
 
 static void
@@ -363,7 +357,8 @@ run(int argc, char **argv)
     run.nodes = run.request.nodes;
     run.missed = strtod(p2p_swarm_get(run.swarm, "tolerance"), NULL) > 0;
     unstarted = &run;
-    catch_signals();
+    signals_catch(on_signal);
+    signals_ignore_broken_pipes();
     st = run_swarm(&run);
     output_abandon(&run.rounds);
     web_page_close(&run.page, run_end_name(run.end));

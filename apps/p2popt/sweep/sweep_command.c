@@ -5,14 +5,13 @@
 #include "common/output_file.h"
 #include "common/plugin_arguments.h"
 #include "common/progress.h"
+#include "common/signals.h"
 #include "common/swarm_arguments.h"
-#include "common/terminal.h"
 #include "sweep/sweep_ratio.h"
 #include "sweep/sweep_summary.h"
 #include "sweep/sweep_table.h"
 
 #include <jansson.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -81,14 +80,6 @@ typedef struct {
 } sweep;
 
 static command self;
-static volatile sig_atomic_t stop;
-
-static void
-on_signal(int number)
-{
-    (void)number;
-    stop = 1;
-}
 
 /* ---- arguments */
 
@@ -470,7 +461,7 @@ sweep_all(sweep *s)
     p2p_status st = P2P_OK;
 
     begin_progress(s);
-    for (size_t i = 0; i < count && st == P2P_OK && !stop; i++) {
+    for (size_t i = 0; i < count && st == P2P_OK && !signals_stopped(); i++) {
         describe(s, i, key);
         if (table_has(&s->table, key))
             continue;
@@ -481,8 +472,9 @@ sweep_all(sweep *s)
             st = start(s, which, i);
         }
     }
-    for (size_t i = 0; i < s->jobs && st == P2P_OK && !stop; i++)
-        while (s->job[i].out != NULL && st == P2P_OK && !stop && (which = job_wait(s->job, s->jobs)) < s->jobs)
+    for (size_t i = 0; i < s->jobs && st == P2P_OK && !signals_stopped(); i++)
+        while (s->job[i].out != NULL && st == P2P_OK && !signals_stopped() &&
+               (which = job_wait(s->job, s->jobs)) < s->jobs)
             st = finish(s, which);
     for (size_t i = 0; i < s->jobs; i++)
         job_end(&s->job[i]);
@@ -510,13 +502,13 @@ run(int argc, char **argv)
         return command_usage_error(&self, "--output FILE is missing");
     if (find_setting(&s, "transport") == NULL)
         add_value(&s, "transport", "sim");
-    terminal_catch_signals(on_signal);
+    signals_watch();
     if ((st = expand_ratios(&s)) == P2P_OK && (st = open_table(&s)) == P2P_OK)
         st = sweep_all(&s);
     table_close(&s.table);
     if (st != P2P_OK)
         return command_failure(&self, st);
-    return command_flush(&self) == EXIT_OK && !stop ? EXIT_OK : EXIT_RUN;
+    return command_flush(&self) == EXIT_OK && !signals_stopped() ? EXIT_OK : EXIT_RUN;
 }
 
 const command sweep_command = {

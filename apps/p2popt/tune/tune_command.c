@@ -4,6 +4,7 @@
 #include "common/link_list.h"
 #include "common/progress.h"
 #include "common/short_form.h"
+#include "common/signals.h"
 #include "common/swarm_arguments.h"
 #include "tune/tune_report.h"
 
@@ -135,7 +136,7 @@ search_all(tuning *t, tuner *search)
     size_t reached = 0;
     p2p_status st = P2P_OK;
 
-    for (size_t i = 0; i < networks && st == P2P_OK && !tuner_was_stopped(); i++) {
+    for (size_t i = 0; i < networks && st == P2P_OK && !signals_stopped(); i++) {
         st = search_network(t, search, i, results);
         reached += search->best != NULL;
     }

@@ -1,5 +1,7 @@
 #include "tune/tune_trial.h"
 
+#include "common/signals.h"
+
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -97,7 +99,7 @@ on_report(void *user, const p2p_report *report)
     if (is_cut_off(self, report))
         decide(self, TRIAL_SILENT);
     p2p_monitor_report(self->monitor, report);
-    if (*self->limits.stop)
+    if (signals_stopped())
         decide(self, TRIAL_STOPPED);
     else if (self->trial->rounds > 0 && command_cpu_clock() > self->deadline)
         decide(self, TRIAL_TIME);

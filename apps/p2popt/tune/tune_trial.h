@@ -31,7 +31,6 @@ typedef struct {
     double cost; /* seconds or bits, as request->by_bits selects */
     double cpu_seconds;
     uint32_t rounds; /* 0: the limit of the request */
-    const volatile int *stop;
 } trial_limits;
 
 /** Run self->choice, and set the other members. Returns P2P_OK for every end of the trial; P2P_ENOMEM. */

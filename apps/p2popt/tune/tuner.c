@@ -2,12 +2,12 @@
 
 #include "common/own_tables.h"
 #include "common/progress.h"
+#include "common/signals.h"
 #include "common/swarm_arguments.h"
 #include "run/tolerated_nodes.h"
 #include "tune/tune_candidates.h"
 
 #include <math.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,21 +18,6 @@ enum { FINALISTS = 5, REFERENCE_ROUNDS = 100 };
 static const double slack = 3;
 /* A smaller relative gain is noise. */
 static const double min_gain = 0.02;
-
-static volatile int stop;
-
-static void
-on_signal(int number)
-{
-    (void)number;
-    stop = 1;
-}
-
-int
-tuner_was_stopped(void)
-{
-    return stop;
-}
 
 /* ---- one trial */
 
@@ -80,11 +65,10 @@ static const tune_trial *
 try_choice(tuner *self, const tune_choice *choice, double max_cost, double share)
 {
     const double all = self->request->seconds, left = self->deadline - command_cpu_clock();
-    const trial_limits limits = { max_cost, share * left, self->goal.kind == GOAL_NONE ? REFERENCE_ROUNDS : 0,
-                                  &stop };
+    const trial_limits limits = { max_cost, share * left, self->goal.kind == GOAL_NONE ? REFERENCE_ROUNDS : 0 };
     tune_trial *trial = &self->trials[self->count];
 
-    self->complete &= !stop && left > 0 && self->count < self->request->trials && self->status == P2P_OK;
+    self->complete &= !signals_stopped() && left > 0 && self->count < self->request->trials && self->status == P2P_OK;
     if (!self->complete || was_tried(self, choice))
         return NULL;
     progress_update(1 - left / all, "trial %zu: %.*s", ++self->count, (int)strcspn(choice->method.s, ":"),
@@ -248,8 +232,7 @@ tuner_search(tuner *self)
     self->best = NULL;
     self->complete = 1;
     self->deadline = command_cpu_clock() + self->request->seconds;
-    signal(SIGINT, on_signal);
-    signal(SIGTERM, on_signal);
+    signals_watch();
     progress_begin("%s", self->request->command->name);
     if ((st = tune_candidates(self->request, &self->goal, find_goal, self)) == P2P_OK)
         st = tune_candidates(self->request, &self->goal, try_candidate, self);

@@ -23,14 +23,11 @@ p2p_status tuner_open(tuner *self, tune_request *request);
 void tuner_close(tuner *self);
 
 /**
- * Search on request->transport, and replace earlier trials. SIGINT and SIGTERM end the search with its best trial.
+ * Search on request->transport, and replace earlier trials. A stop signal ends the search with its best trial.
  *
  * @return P2P_OK, also if no trial has reached the goal; P2P_EINVAL if all were refused; P2P_ENOMEM.
  */
 p2p_status tuner_search(tuner *self);
-
-/** Returns 1 if a signal has ended a search. */
-int tuner_was_stopped(void);
 
 /** Returns the seconds or bits to the goal, or INFINITY if the trial is NULL or has not reached it. */
 double tuner_cost(const tuner *self, const tune_trial *trial);

@@ -1,7 +1,8 @@
 #include "web/http_server.h"
 
+#include "common/signals.h"
+
 #include <arpa/inet.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -64,14 +65,13 @@ http_start(struct MHD_Daemon **out, http_address *address, MHD_AccessHandlerCall
 {
     const unsigned flags = MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_THREAD_PER_CONNECTION | MHD_USE_ITC |
                            (address->socket.any.sa_family == AF_INET6 ? MHD_USE_IPv6 : 0);
-    sigset_t all, before;
+    sigset_t before;
 
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    signals_block(&before);
     *out = MHD_start_daemon(flags, 0, NULL, NULL, answer, user, MHD_OPTION_SOCK_ADDR, &address->socket.any,
                             MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MOST, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
                             PER_ADDRESS, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS, MHD_OPTION_END);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    signals_restore(&before);
     if (*out == NULL)
         return p2p_fail(P2P_EIO, "--%s %s: cannot listen there: the address is in use or not this machine's",
                         address->option, address->text);

@@ -1,13 +1,12 @@
 #include "web/web_page.h"
 
 #include "common/progress.h"
-#include "common/terminal.h"
+#include "common/signals.h"
 #include "web/event_stream.h"
 #include "web/web_access.h"
 #include "web/web_files.h"
 
 #include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -125,22 +124,13 @@ web_page_open(web_page *self, const dashboard_subject *subject, web_stop_fn *sto
     return st;
 }
 
-static volatile sig_atomic_t interrupted;
-
-static void
-on_signal(int number)
-{
-    (void)number;
-    interrupted = 1;
-}
-
 void
 web_page_await_signal(void)
 {
-    terminal_catch_signals(on_signal);
+    signals_watch();
     fflush(stdout);
     fputs("p2popt: press Ctrl-C to end the server.\n", stderr);
-    while (!interrupted)
+    while (!signals_stopped())
         poll(NULL, 0, 10 * LOOK_MILLISECONDS);
 }
 
@@ -148,10 +138,10 @@ web_page_await_signal(void)
 static void
 await_browser(void)
 {
-    terminal_catch_signals(on_signal);
+    signals_watch();
     fflush(stdout);
     fputs("p2popt: the run has ended. Open the web page to see it, or press Ctrl-C.\n", stderr);
-    while (!interrupted && server.streams.complete == 0)
+    while (!signals_stopped() && server.streams.complete == 0)
         poll(NULL, 0, 10 * LOOK_MILLISECONDS);
 }
 

@@ -193,23 +193,3 @@ p2pi_os_watch_destroy(p2pi_os_watch **watch)
 }
 
 #endif
-
-/* ---- signals */
-
-int
-p2pi_os_poll(struct pollfd *fds, size_t count, int milliseconds, const sigset_t *mask)
-{
-#ifdef HAVE_PPOLL
-    const struct timespec timeout = { .tv_sec = milliseconds / 1000, .tv_nsec = milliseconds % 1000 * 1000000L };
-
-    return ppoll(fds, count, milliseconds < 0 ? NULL : &timeout, mask);
-#else
-    sigset_t before;
-    int ready;
-
-    pthread_sigmask(SIG_SETMASK, mask, &before);
-    ready = poll(fds, count, milliseconds);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return ready;
-#endif
-}

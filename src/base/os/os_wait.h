@@ -3,7 +3,6 @@
 #define P2PI_OS_WAIT_H
 
 #include <poll.h>
-#include <signal.h>
 #include <stddef.h>
 
 /** The descriptor `fd` is readable from p2pi_os_event_set until p2pi_os_event_clear. Neither function waits. */
@@ -30,8 +29,5 @@ int p2pi_os_watch_fd(const p2pi_os_watch *self);
 void p2pi_os_watch_renew(p2pi_os_watch *self);
 /** *self may be NULL. */
 void p2pi_os_watch_destroy(p2pi_os_watch **self);
-
-/** As poll. The thread has this signal mask while it waits. Without ppoll, an earlier signal does not end the wait. */
-int p2pi_os_poll(struct pollfd *fds, size_t count, int milliseconds, const sigset_t *mask);
 
 #endif
