@@ -156,7 +156,8 @@ check "the nodes of a run have their own arguments and descriptors" spawned
 
 # The run was killed before the node could ask to end with it. The node would wait for its neighbour.
 too_late() {
-    mkfifo reports && exec 8<>reports 9>reports 8<&- && node 0 --report-fd 9 && exec 9>&- || return 1
+    true &
+    wait $! && export P2POPT_CHILD_OF=$! && node 0 && unset P2POPT_CHILD_OF || return 1
     ends $pid 20
     is "$status" 1 status && is "$(cat 0.err)" "" "standard error"
 }

@@ -114,7 +114,7 @@ test_claims(testing *t, const claim *claims, size_t count)
 
     if (t->output != NULL && !succeeds(t, begin_table(t)))
         return;
-    trial_pool_prepare();
+    signals_watch();
     for (; tested < count && !signals_stopped(); tested++) {
         if (tested > 0 && !t->all)
             putchar('\n');
@@ -159,7 +159,7 @@ read_arguments(testing *t, int argc, char **argv)
         else if (opt == OPTION_SEED)
             t->config.seed = (uint64_t)command_integer(&claim_command, "seed", optarg, 0, 999999);
         else if (opt == OPTION_JOBS)
-            t->pool.jobs = (size_t)command_integer(&claim_command, "jobs", optarg, 1, TRIAL_JOBS_MOST);
+            t->pool.jobs.size = (size_t)command_integer(&claim_command, "jobs", optarg, 1, JOBS_MOST);
         else
             t->output = optarg;
     if (argc > 1 && t->all == (optind < argc))
@@ -174,7 +174,7 @@ read_arguments(testing *t, int argc, char **argv)
 static int
 run(int argc, char **argv)
 {
-    static testing t = { .config = { .seed = 1, .seeds = CLAIM_SEEDS }, .pool.jobs = 1 };
+    static testing t = { .config = { .seed = 1, .seeds = CLAIM_SEEDS }, .pool.jobs.size = 1 };
     glob_t installed = { 0 };
 
     read_arguments(&t, argc, argv);

@@ -1,6 +1,7 @@
 /* p2popt-lab compare: tunes several methods with equal budgets, and tests the first one against the others. */
 #include "common/json_output.h"
 #include "common/output_file.h"
+#include "common/signals.h"
 #include "common/swarm_arguments.h"
 #include "compare/compare_figure.h"
 #include "compare/compare_report.h"
@@ -25,7 +26,7 @@ compare(compare_study *study, const compare_request *request)
 {
     p2p_status st = request->output != NULL ? output_folder(request->output) : P2P_OK;
 
-    trial_pool_prepare();
+    signals_watch();
     if (st != P2P_OK || (st = compare_study_run(study, request)) != P2P_OK)
         return st;
     if (request->json)

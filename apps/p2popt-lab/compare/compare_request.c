@@ -147,7 +147,7 @@ take_option(reader *r, int opt)
     else if (opt == OPTION_SEED)
         self->config.seed = number_of(r, opt, 0, 999999);
     else if (opt == OPTION_JOBS)
-        self->jobs = number_of(r, opt, 1, TRIAL_JOBS_MOST);
+        self->jobs = number_of(r, opt, 1, JOBS_MOST);
     else if (opt == OPTION_OUTPUT)
         self->output = optarg;
     else if (opt == OPTION_JSON)

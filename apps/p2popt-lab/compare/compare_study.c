@@ -228,7 +228,7 @@ compare_study_run(compare_study *self, const compare_request *request)
     p2p_status st;
 
     self->request = request;
-    self->pool.jobs = request->jobs;
+    self->pool.jobs.size = request->jobs;
     if ((st = add_methods(self, ONE_ROUND)) != P2P_OK || (st = run_pilot(self, 0, &pilot)) != P2P_OK ||
         (st = choose_measure(self, pilot)) != P2P_OK)
         return st;

@@ -93,7 +93,6 @@ read_failure(trial_outcome *out, FILE *messages)
     const char *error = json_string_value(json_object_get(out->result, "error"));
     char line[sizeof out->error] = "the command printed no result";
 
-    rewind(messages);
     while (fgets(line, sizeof line, messages) != NULL)
         out->diverged |= strstr(line, "diverged") != NULL;
     if (error == NULL)
@@ -103,20 +102,19 @@ read_failure(trial_outcome *out, FILE *messages)
 }
 
 p2p_status
-trial_outcome_read(trial_outcome *out, const tool_job *job, const char *folder)
+trial_outcome_read(trial_outcome *out, const job_outcome *job, const char *folder)
 {
     char path[PATH_MAX];
     const char *end;
     FILE *file;
     p2p_status st;
 
-    rewind(job->out);
-    out->result = json_loadf(job->out, 0, NULL);
+    out->result = json_incref(job->result);
     end = json_string_value(json_object_get(out->result, "end"));
     if (out->result == NULL || (end != NULL && (strcmp(end, "failed") == 0 || strcmp(end, "stopped") == 0)))
-        read_failure(out, job->err);
-    out->is_refused = job->exit_status == EXIT_USAGE;
-    json_object_set_new(out->result, "cpu_seconds", json_real(job->cpu_seconds));
+        read_failure(out, job->messages);
+    out->is_refused = job->child->exit_status == EXIT_USAGE;
+    json_object_set_new(out->result, "cpu_seconds", json_real(job->child->cpu_seconds));
     snprintf(path, sizeof path, "%s/run.jsonl", folder);
     if ((file = fopen(path, "re")) == NULL)
         return P2P_OK;

@@ -2,9 +2,9 @@
 #ifndef TRIAL_OUTCOME_H
 #define TRIAL_OUTCOME_H
 
-#include "common/job.h"
+#include "common/job_pool.h"
 
-#include <jansson.h>
+#include <p2popt/unstable/all.h>
 
 /** A smaller suboptimality is a rounding error of f(x) - f*, which must decide nothing. It counts as this value. */
 #define TRIAL_GAP_LEAST 1e-13
@@ -26,7 +26,7 @@ typedef struct {
 } trial_outcome;
 
 /** Read the output of a job that has ended, and the file run.jsonl in a folder if there is one. P2P_ENOMEM. */
-p2p_status trial_outcome_read(trial_outcome *out, const tool_job *job, const char *folder);
+p2p_status trial_outcome_read(trial_outcome *out, const job_outcome *job, const char *folder);
 void trial_outcome_clear(trial_outcome *self);
 
 /** Get the number at a path of the result, such as "results.0.error". NaN: there is none. */

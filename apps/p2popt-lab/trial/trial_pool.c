@@ -1,6 +1,6 @@
 #include "trial/trial_pool.h"
 
-#include "common/signals.h"
+#include "common/temporary_folder.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -10,17 +10,11 @@ enum { WORDS_MOST = 256, OPTIONS_SIZE = 64, REPORTS_KEPT = 500000 };
 
 struct trial_record {
     trial_record *next;
+    size_t number; /* of its job */
+    temporary_folder folder;
     trial_outcome outcome;
     char words[]; /* with the seed */
 };
-
-void
-trial_pool_prepare(void)
-{
-    signals_watch();
-    /* Otherwise OpenBLAS starts threads before main, which spin for a third of a short trial. */
-    setenv("OPENBLAS_NUM_THREADS", "1", 0);
-}
 
 static int
 is_command(const char *words, const char *name)
@@ -47,57 +41,38 @@ split_words(char **argv, size_t *count, char *words)
 }
 
 static p2p_status
-start_job(trial_pool *self, size_t slot, trial_record *record)
+take_outcome(void *user, const job_outcome *job)
+{
+    trial_pool *self = user;
+    trial_record *record = self->records;
+    p2p_status st;
+
+    while (record->number != job->number)
+        record = record->next;
+    self->runs++;
+    self->cpu_seconds += job->child->cpu_seconds;
+    st = trial_outcome_read(&record->outcome, job, record->folder.path);
+    temporary_folder_remove(&record->folder);
+    return st;
+}
+
+static p2p_status
+start_job(trial_pool *self, trial_record *record)
 {
     char *argv[WORDS_MOST + 4] = { 0 }, *words = strdup(record->words);
     size_t count = 0;
     p2p_status st =
         words != NULL ? split_words(argv, &count, words) : p2p_fail(P2P_ENOMEM, "no memory for a command");
 
-    if (st == P2P_OK && (st = temporary_folder_make(&self->folder[slot], "lab")) == P2P_OK) {
+    self->jobs.on_end = take_outcome;
+    self->jobs.user = self;
+    if (st == P2P_OK && (st = temporary_folder_make(&record->folder, "lab")) == P2P_OK) {
         if (is_command(record->words, "run"))
-            memcpy(argv + count, (char *[]){ "--quiet", "--output", self->folder[slot].path }, 3 * sizeof *argv);
-        self->running[slot] = record;
-        st = job_start(&self->job[slot], argv);
+            memcpy(argv + count, (char *[]){ "--quiet", "--output", record->folder.path }, 3 * sizeof *argv);
+        st = job_pool_start(&self->jobs, argv, record->number);
     }
     free(words);
     return st;
-}
-
-static void
-end_job(trial_pool *self, size_t slot)
-{
-    job_end(&self->job[slot]);
-    temporary_folder_remove(&self->folder[slot]);
-    self->running[slot] = NULL;
-}
-
-static p2p_status
-finish_one(trial_pool *self)
-{
-    const size_t slot = signals_stopped() ? self->jobs : job_wait(self->job, self->jobs);
-    p2p_status st;
-
-    if (signals_stopped())
-        return p2p_fail(P2P_EIO, "stopped by a signal");
-    if (slot == self->jobs) /* another child of this process has ended */
-        return P2P_OK;
-    self->runs++;
-    self->cpu_seconds += self->job[slot].cpu_seconds;
-    st = trial_outcome_read(&self->running[slot]->outcome, &self->job[slot], self->folder[slot].path);
-    end_job(self, slot);
-    return st;
-}
-
-/* Returns self->jobs if no slot is in this state. */
-static size_t
-find_slot(const trial_pool *self, int busy)
-{
-    size_t slot = 0;
-
-    while (slot < self->jobs && (self->running[slot] != NULL) != busy)
-        slot++;
-    return slot;
 }
 
 static p2p_status
@@ -111,11 +86,7 @@ clear_after_error(trial_pool *self, p2p_status st)
 p2p_status
 trial_pool_wait(trial_pool *self)
 {
-    p2p_status st = P2P_OK;
-
-    while (st == P2P_OK && find_slot(self, 1) < self->jobs)
-        st = finish_one(self);
-    return clear_after_error(self, st);
+    return clear_after_error(self, job_pool_wait(&self->jobs));
 }
 
 /* ---- records */
@@ -159,7 +130,6 @@ p2p_status
 trial_pool_start(trial_pool *self, const char *words, uint64_t seed, const trial_outcome **outcome)
 {
     trial_record *record = new_record(words, seed);
-    p2p_status st = P2P_OK;
 
     if (record == NULL)
         return clear_after_error(self, p2p_fail(P2P_ENOMEM, "no memory for a trial"));
@@ -169,12 +139,11 @@ trial_pool_start(trial_pool *self, const char *words, uint64_t seed, const trial
             free(record);
             return P2P_OK;
         }
+    record->number = self->records != NULL ? self->records->number + 1 : 0;
     record->next = self->records;
     self->records = record;
     *outcome = &record->outcome;
-    while (st == P2P_OK && find_slot(self, 0) == self->jobs)
-        st = finish_one(self);
-    return clear_after_error(self, st == P2P_OK ? start_job(self, find_slot(self, 0), record) : st);
+    return clear_after_error(self, start_job(self, record));
 }
 
 void
@@ -191,10 +160,10 @@ trial_pool_trim(trial_pool *self)
 void
 trial_pool_clear(trial_pool *self)
 {
-    for (size_t slot = 0; slot < self->jobs; slot++)
-        end_job(self, slot);
+    job_pool_clear(&self->jobs);
     for (trial_record *record; (record = self->records) != NULL; free(record)) {
         self->records = record->next;
+        temporary_folder_remove(&record->folder);
         trial_outcome_clear(&record->outcome);
     }
 }

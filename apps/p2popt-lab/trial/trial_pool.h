@@ -1,11 +1,8 @@
-/* Runs commands side by side in child processes, and remembers their outcomes, so that equal commands run once. */
+/* Runs the commands of trials in a pool of jobs, and remembers their outcomes, so that equal commands run once. */
 #ifndef TRIAL_POOL_H
 #define TRIAL_POOL_H
 
-#include "common/temporary_folder.h"
 #include "trial/trial_outcome.h"
-
-enum { TRIAL_JOBS_MOST = 256 };
 
 /** Separates the words of a command, which begins with the program and the name of its command. */
 #define TRIAL_SEPARATOR "\n"
@@ -15,19 +12,13 @@ enum { TRIAL_JOBS_MOST = 256 };
 
 typedef struct trial_record trial_record;
 
-/** Zero it, and set jobs. */
+/** Zero it, and set jobs.size. */
 typedef struct {
-    size_t jobs;
+    job_pool jobs;
     size_t runs; /* so far, with their processor time */
     double cpu_seconds;
     trial_record *records;
-    tool_job job[TRIAL_JOBS_MOST];
-    trial_record *running[TRIAL_JOBS_MOST];
-    temporary_folder folder[TRIAL_JOBS_MOST];
 } trial_pool;
-
-/** Prepare the process for trials. After SIGINT, SIGTERM or SIGHUP, all pools fail, and remove their temporary files. */
-void trial_pool_prepare(void);
 
 /**
  * Start a command with a seed, unless it has run before. The call waits if all jobs are busy.

@@ -11,13 +11,14 @@ noinst_LIBRARIES = libtoolcommon.a
 endif
 libtoolcommon_a_SOURCES = \
 	%D%/certificate.c %D%/certificate.h \
+	%D%/child.c %D%/child.h \
 	%D%/command.c %D%/command.h \
 	%D%/command_table.c %D%/command_table.h \
 	%D%/completion.c %D%/completion.h \
 	%D%/data_file.c %D%/data_file.h \
 	%D%/digits.h \
 	%D%/help.c %D%/help.h \
-	%D%/job.c %D%/job.h \
+	%D%/job_pool.c %D%/job_pool.h \
 	%D%/json_number.h \
 	%D%/json_output.c %D%/json_output.h \
 	%D%/known_optimum.c %D%/known_optimum.h \

@@ -1,18 +1,14 @@
 #include "common/plot.h"
 
+#include "common/child.h"
 #include "common/output_file.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <math.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
-extern char **environ;
 
 typedef struct {
     const char *suffix, *terminal;
@@ -387,48 +383,14 @@ plot_write_script(const plot_chart *chart, const char *picture, const char *path
 
 /* ---- gnuplot */
 
-/* The scripts are UTF-8, and gnuplot prints a warning for them in the locale C. The caller frees only the list. */
-static char **
-utf8_environment(void)
-{
-    size_t count = 0, kept = 0;
-    char **list;
-
-    while (environ[count] != NULL)
-        count++;
-    if ((list = calloc(count + 2, sizeof *list)) == NULL)
-        return NULL;
-    for (size_t i = 0; i < count; i++)
-        if (strncmp(environ[i], "LC_ALL=", strlen("LC_ALL=")) != 0)
-            list[kept++] = environ[i];
-    list[kept] = "LC_ALL=C.UTF-8";
-    return list;
-}
-
 static p2p_status
 run_gnuplot(FILE *script, const output_file *picture)
 {
-    char *const argv[] = { "gnuplot", "--default-settings", NULL };
-    char **environment = utf8_environment();
-    posix_spawn_file_actions_t files;
-    pid_t pid;
-    int error, status;
+    const p2p_status st = child_filter((char *[]){ "gnuplot", "--default-settings", NULL }, script, picture->stream);
 
-    if (environment == NULL)
-        return p2p_fail(P2P_ENOMEM, "%s: no memory to start gnuplot", picture->path);
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_adddup2(&files, fileno(script), STDIN_FILENO);
-    posix_spawn_file_actions_adddup2(&files, fileno(picture->stream), STDOUT_FILENO);
-    error = posix_spawnp(&pid, argv[0], &files, NULL, argv, environment);
-    posix_spawn_file_actions_destroy(&files);
-    free(environment);
-    if (error == ENOENT)
-        return p2p_fail(P2P_ENOTSUP, "plots need the program gnuplot (Debian: gnuplot-nox)");
-    if (error != 0)
-        return p2p_fail(P2P_EIO, "gnuplot: %s", strerror(error));
-    if (waitpid(pid, &status, 0) != pid || status != 0)
-        return p2p_fail(P2P_EIO, "%s: gnuplot failed", picture->path);
-    return P2P_OK;
+    if (st == P2P_ENOTSUP)
+        return p2p_fail(st, "plots need the program gnuplot (Debian: gnuplot-nox)");
+    return st == P2P_OK ? st : p2p_fail(st, "%s: %s", picture->path, p2p_last_error());
 }
 
 p2p_status
@@ -444,9 +406,7 @@ plot_write(const plot_chart *chart, const char *path)
     if ((script = tmpfile()) == NULL)
         return p2p_fail(P2P_EIO, "%s: no temporary file: %s", path, strerror(errno));
     put_script(script, chart, format, NULL);
-    if (ferror(script) || fflush(script) != 0 || lseek(fileno(script), 0, SEEK_SET) != 0)
-        st = p2p_fail(P2P_EIO, "%s: the script for gnuplot cannot be written: %s", path, strerror(errno));
-    else if ((st = output_begin_path(&picture, path)) == P2P_OK && (st = run_gnuplot(script, &picture)) == P2P_OK)
+    if ((st = output_begin_path(&picture, path)) == P2P_OK && (st = run_gnuplot(script, &picture)) == P2P_OK)
         st = output_commit(&picture);
     output_abandon(&picture);
     fclose(script);

@@ -1,9 +1,9 @@
 #include "common/program.h"
 
+#include "common/child.h"
 #include "common/completion.h"
 #include "common/data_file.h"
 #include "common/help.h"
-#include "common/job.h"
 #include "common/output_file.h"
 #include "common/signals.h"
 #include "config.h"
@@ -138,7 +138,7 @@ program_main(const program *self, int argc, char **argv)
 {
     command_program = self->name;
     p2pi_os_find_own_program(argc > 0 ? argv[0] : "");
-    job_follow_parent();
+    child_follow_parent();
     prepare_process();
     if (argc < 2) {
         help_of_program(stderr, self->summary, self->examples, self->commands);

@@ -1,13 +1,13 @@
 #include "demo/demo_run.h"
 
 #include "common/command.h"
-#include "common/job.h"
+#include "common/job_pool.h"
 #include "common/json_number.h"
 
 #include <string.h>
 
 static p2p_status
-start(demo_run *run, tool_job *job)
+start(job_pool *pool, demo_run *run, size_t number)
 {
     char words[DEMO_LINE_SIZE], *argv[DEMO_LINE_SIZE / 2 + 6], *rest;
     size_t count = 0;
@@ -24,13 +24,14 @@ start(demo_run *run, tool_job *job)
     if (command_is_forced())
         argv[count++] = "--force";
     argv[count] = NULL;
-    return job_start(job, argv);
+    return job_pool_start(pool, argv, number);
 }
 
 static p2p_status
-read_result(demo_run *run, FILE *output)
+read_result(void *runs, const job_outcome *outcome)
 {
-    json_t *result = fseek(output, 0, SEEK_SET) == 0 ? json_loadf(output, 0, NULL) : NULL;
+    demo_run *run = (demo_run *)runs + outcome->number;
+    const json_t *result = outcome->result;
     const json_t *absence = json_array_get(json_object_get(result, "failed_sites"), 0);
     const char *error = json_string_value(json_object_get(result, "error"));
 
@@ -45,24 +46,19 @@ read_result(demo_run *run, FILE *output)
     run->simulated_seconds = json_number_at(result, "virtual_seconds");
     run->absent_from = json_number_at(absence, "from_round");
     run->absent_until = json_number_at(absence, "until_round");
-    json_decref(result);
     return P2P_OK;
 }
 
 p2p_status
 demo_run_all(demo_run *runs, size_t count)
 {
-    tool_job jobs[DEMO_RUNS_AT_ONCE] = { 0 };
+    job_pool pool = { .size = count, .on_end = read_result, .user = runs };
     p2p_status st = P2P_OK;
 
     for (size_t i = 0; i < count && st == P2P_OK; i++)
-        st = start(&runs[i], &jobs[i]);
-    for (size_t ended = 0; ended < count && st == P2P_OK; ended++) {
-        const size_t i = job_wait(jobs, count);
-
-        st = i < count ? read_result(&runs[i], jobs[i].out) : p2p_fail(P2P_EIO, "stopped by a signal");
-    }
-    for (size_t i = 0; i < count; i++)
-        job_end(&jobs[i]);
+        st = start(&pool, &runs[i], i);
+    if (st == P2P_OK)
+        st = job_pool_wait(&pool);
+    job_pool_clear(&pool);
     return st;
 }

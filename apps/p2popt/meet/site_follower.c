@@ -1,24 +1,20 @@
 #include "meet/site_follower.h"
 
+#include "common/child.h"
 #include "common/progress.h"
 #include "common/signals.h"
 #include "common/terminal.h"
 #include "meet/site_generation.h"
-#include "os_process.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 enum { PAUSE = 2000 /* milliseconds after a meeting has failed */ };
 
-static volatile sig_atomic_t child; /* 0: the node has ended */
+static child_process node;
 static volatile sig_atomic_t is_interrupted;
-static int child_status, has_agreed, needs_person;
+static int has_agreed, needs_person;
 
 /* ---- the node */
 
@@ -26,26 +22,31 @@ static int child_status, has_agreed, needs_person;
 static void
 forward(int number)
 {
-    is_interrupted |= number != SIGHUP || child == 0;
-    if (child != 0)
-        kill(child, number);
+    is_interrupted |= number != SIGHUP || node.pid == 0;
+    child_signal(&node, number);
+}
+
+static int
+run_first(void *site)
+{
+    return site_meeting_run_node(site);
+}
+
+static int
+run_continued(void *site)
+{
+    return site_generation_run(site);
 }
 
 /* The meeting has ended its threads, so the child may go on without exec. */
 static p2p_status
 start_node(site_meeting *site, int is_continued)
 {
-    pid_t pid;
+    p2p_status st;
 
-    fflush(NULL);
     signals_release();
-    if ((pid = fork()) == 0) {
-        p2pi_os_end_with_parent();
-        exit(is_continued ? site_generation_run(site) : site_meeting_run_node(site));
-    }
-    if (pid < 0)
-        return p2p_fail(P2P_EIO, "the process of the node cannot be started: %s", strerror(errno));
-    child = pid;
+    if ((st = child_fork(&node, is_continued ? run_continued : run_first, site)) != P2P_OK)
+        return st;
     signals_catch(forward);
     if (site->meeting.listen_fd > 0)
         close(site->meeting.listen_fd);
@@ -53,23 +54,11 @@ start_node(site_meeting *site, int is_continued)
     return P2P_OK;
 }
 
-static void
-reap(int options)
-{
-    int status;
-
-    if (child == 0 || waitpid(child, &status, options) != child)
-        return;
-    child = 0;
-    child_status = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_RUN;
-}
-
 static int
 is_running(void *user)
 {
     (void)user;
-    reap(WNOHANG);
-    return child != 0;
+    return child_is_running(&node);
 }
 
 /* ---- the next meeting */
@@ -152,7 +141,8 @@ site_follower_run(site_meeting *site)
         st = start_node(site, 1);
     }
     p2p_identity_clear(&site->identity);
-    while (child != 0)
-        reap(0);
-    return st == P2P_OK ? child_status : command_failure(site->cmd, st);
+    child_wait(&node);
+    if (st != P2P_OK)
+        return command_failure(site->cmd, st);
+    return node.signal == 0 ? node.exit_status : EXIT_RUN;
 }

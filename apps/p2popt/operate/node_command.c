@@ -17,7 +17,6 @@
 #include "operate/node_results.h"
 #include "operate/node_validation.h"
 #include "operate/service_notify.h"
-#include "os_process.h"
 #include "run/failed_sites.h"
 #include "run/folder_lock.h"
 #include "run/last_model.h"
@@ -28,7 +27,6 @@
 
 #include <math.h>
 #include <p2popt/unstable/masks.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -508,17 +506,6 @@ close_node(node_run *run)
     last_model_clear(&run->model);
 }
 
-/* A node must not outlive p2popt run. If that process has ended already, the pipe of the reports has no reader. */
-static void
-end_with_run(int report_fd)
-{
-    struct pollfd reader = { .fd = report_fd };
-
-    p2pi_os_end_with_parent();
-    if (poll(&reader, 1, 0) > 0)
-        exit(EXIT_RUN);
-}
-
 static int
 dry_run(node_run *run)
 {
@@ -540,8 +527,6 @@ real_run(node_run *run)
 {
     p2p_status st;
 
-    if (run->request.report_fd >= 0)
-        end_with_run(run->request.report_fd);
     if (run->request.report_fd >= 0 || run->request.is_quiet)
         progress_quiet();
     st = run->request.log != NULL ? log_file_open(run->request.log) : P2P_OK;

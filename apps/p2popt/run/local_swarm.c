@@ -1,9 +1,9 @@
 #include "run/local_swarm.h"
 
 #include "common/certificate.h"
+#include "common/child.h"
 #include "common/command.h"
 #include "common/plugin_arguments.h"
-#include "common/signals.h"
 #include "common/temporary_folder.h"
 #include "os_descriptor.h"
 #include "os_file.h"
@@ -16,23 +16,19 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <sodium.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 enum { PATH_SIZE = sizeof(temporary_folder) + 64, WHY_SIZE = 1100 };
 
-extern char **environ;
-
 typedef struct {
     local_swarm *swarm;
     size_t rank;
-    pid_t pid;     /* 0: not running */
+    child_process process;
     int listen_fd; /* -1: the node binds its endpoint itself */
     int report_fd;
     uint32_t kill_after; /* round after which the process is killed and started again; 0: none */
@@ -230,63 +226,26 @@ open_descriptors(child *c, int *fds)
     return c->swarm->secured ? write_key(c, &fds[KEY_FD]) : P2P_OK;
 }
 
-/*
- * The node unblocks SIGTERM when it has a handler. SIGINT stays blocked, because Ctrl-C also reaches this process, which
- * then stops the nodes. Returns 0 or an error number.
- */
-static int
-spawn_with_blocked_signals(pid_t *pid, char **argv, const posix_spawn_file_actions_t *actions)
-{
-    posix_spawnattr_t attributes;
-    sigset_t blocked;
-    int error = posix_spawnattr_init(&attributes);
-
-    if (error != 0)
-        return error;
-    signals_shield(&blocked);
-    posix_spawnattr_setsigmask(&attributes, &blocked);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-    error = posix_spawn(pid, p2pi_os_own_program(), actions, &attributes, argv, environ);
-    posix_spawnattr_destroy(&attributes);
-    return error;
-}
-
-/* A descriptor that is duplicated onto itself stays open in the new program. Returns 0 or an error number. */
-static int
-spawn(pid_t *pid, char **argv, const int *fds)
-{
-    posix_spawn_file_actions_t actions;
-    int error = posix_spawn_file_actions_init(&actions);
-
-    if (error != 0)
-        return error;
-    for (int i = 0; error == 0 && i < NODE_FDS; i++)
-        if (fds[i] >= 0)
-            error = posix_spawn_file_actions_adddup2(&actions, fds[i], fds[i]);
-    if (error == 0)
-        error = spawn_with_blocked_signals(pid, argv, &actions);
-    posix_spawn_file_actions_destroy(&actions);
-    return error;
-}
-
+/* Ctrl-C also reaches this process, which then stops all nodes after the same round. */
 static p2p_status
 start_node(child *c)
 {
-    int fds[NODE_FDS], error;
+    int fds[NODE_FDS];
     p2p_status st = open_descriptors(c, fds);
     node_words words;
-    pid_t pid = 0;
+    const child_request request = { .own_program = p2pi_os_own_program(),
+                                    .argv = words.argv,
+                                    .kept = fds,
+                                    .kept_count = NODE_FDS,
+                                    .is_shielded = 1 };
 
     write_words(&words, c, fds);
-    if (st == P2P_OK && (error = spawn(&pid, words.argv, fds)) != 0)
-        st = p2p_fail(P2P_EIO, "node %zu: its process cannot be started: %s", c->rank, strerror(error));
+    if (st == P2P_OK && (st = child_start(&c->process, &request)) != P2P_OK)
+        p2p_fail(st, "node %zu: %s", c->rank, p2p_last_error());
     for (int i = 0; i < NODE_FDS; i++)
         if (fds[i] >= 0)
             close(fds[i]);
-    if (st == P2P_OK) {
-        c->pid = pid;
-        c->swarm->running++;
-    }
+    c->swarm->running += st == P2P_OK;
     return st;
 }
 
@@ -350,8 +309,7 @@ signal_all(const local_swarm *self, int number)
 {
     for (size_t rank = 0; rank < self->nodes; rank++) {
         self->children[rank].kill_after = 0;
-        if (self->children[rank].pid != 0)
-            kill(self->children[rank].pid, number);
+        child_signal(&self->children[rank].process, number);
     }
 }
 
@@ -378,11 +336,11 @@ objects(const child *c)
 
 /* Returns 1 if the node was killed as planned, and runs again. It continues from its checkpoint if it has one. */
 static int
-restarts(child *c, int status)
+restarts(child *c)
 {
     local_swarm *self = c->swarm;
 
-    if (c->kill_after == 0 || !WIFSIGNALED(status) || WTERMSIG(status) != SIGKILL)
+    if (c->kill_after == 0 || c->process.signal != SIGKILL)
         return 0;
     c->kill_after = 0;
     self->saving.resume = P2P_RESUME_IF_ANY;
@@ -398,17 +356,14 @@ static void
 reap(child *c)
 {
     local_swarm *self = c->swarm;
-    int status;
 
-    while (waitpid(c->pid, &status, 0) < 0 && errno == EINTR)
-        ;
-    c->pid = 0;
+    child_wait(&c->process);
     close(c->report_fd);
     c->report_fd = -1;
     report_reader_clear(&c->reader);
     self->running--;
     self->heard = command_clock();
-    if (c->ended || self->objector != NULL || restarts(c, status))
+    if (c->ended || self->objector != NULL || restarts(c))
         return;
     if (objects(c) && repeats_another(c))
         return;
@@ -417,10 +372,10 @@ reap(child *c)
         signal_all(self, SIGKILL);
         return;
     }
-    if (c->why[0] == '\0' && WIFSIGNALED(status))
-        snprintf(c->why, sizeof c->why, "killed by signal %d (%s)", WTERMSIG(status), strsignal(WTERMSIG(status)));
+    if (c->why[0] == '\0' && c->process.signal != 0)
+        snprintf(c->why, sizeof c->why, "killed by signal %d (%s)", c->process.signal, strsignal(c->process.signal));
     else if (c->why[0] == '\0')
-        snprintf(c->why, sizeof c->why, "ended with status %d and without a result", WEXITSTATUS(status));
+        snprintf(c->why, sizeof c->why, "ended with status %d and without a result", c->process.exit_status);
     self->handlers->lost(self->handlers->user, c->rank, c->why);
 }
 
@@ -435,7 +390,7 @@ take(child *c)
     got = report_reader_take(&c->reader, c->report_fd, &mine);
     if (got < 0) {
         snprintf(c->why, sizeof c->why, "its reports cannot be read");
-        kill(c->pid, SIGKILL);
+        child_signal(&c->process, SIGKILL);
     }
     if (got <= 0)
         reap(c);
@@ -456,11 +411,11 @@ end_stuck(local_swarm *self)
     int someone_ended = 0;
 
     for (size_t rank = 0; rank < self->nodes; rank++)
-        someone_ended |= self->children[rank].pid == 0 && self->children[rank].ended;
+        someone_ended |= self->children[rank].process.pid == 0 && self->children[rank].ended;
     if (!someone_ended || command_clock() - self->heard < patience(self))
         return;
     for (size_t rank = 0; rank < self->nodes; rank++)
-        if (self->children[rank].pid != 0 && self->children[rank].why[0] == '\0')
+        if (self->children[rank].process.pid != 0 && self->children[rank].why[0] == '\0')
             snprintf(self->children[rank].why, WHY_SIZE, "sent no report after others had ended, and was killed");
     signal_all(self, SIGKILL);
 }
@@ -519,7 +474,6 @@ local_swarm_run(local_swarm *self, const char *log_level, const saving_arguments
     self->handlers = handlers;
     self->log_level = log_level;
     self->saving = *saving;
-    setenv("OPENBLAS_NUM_THREADS", "1", 1);
     st = start_all(self);
     if (st == P2P_OK)
         listen_to_all(self, interrupts);
@@ -539,8 +493,7 @@ local_swarm_destroy(local_swarm **self)
     for (size_t rank = 0; rank < s->nodes; rank++) {
         child *c = &s->children[rank];
 
-        if (c->pid != 0)
-            waitpid(c->pid, NULL, 0);
+        child_wait(&c->process);
         if (c->report_fd >= 0)
             close(c->report_fd);
         if (c->listen_fd >= 0)

@@ -1,6 +1,6 @@
 /* p2popt sweep: the same run with every combination of the options that were given more than once, as a table. */
 #include "commands.h"
-#include "common/job.h"
+#include "common/job_pool.h"
 #include "common/method_choice.h"
 #include "common/output_file.h"
 #include "common/plugin_arguments.h"
@@ -27,7 +27,7 @@ enum {
     OPTION_QUIET,
     OPTION_BYZANTINE
 };
-enum { SETTINGS_MOST = 40, VALUES_MOST = 256, JOBS_MOST = 256, LINE_SIZE = 8192, WORD_SIZE = 1024 };
+enum { SETTINGS_MOST = 40, VALUES_MOST = 256, LINE_SIZE = 8192, WORD_SIZE = 1024 };
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
@@ -69,14 +69,13 @@ typedef struct {
     setting settings[SETTINGS_MOST];
     size_t count;
     double ratio[VALUES_MOST];
-    size_t ratios, jobs;
+    size_t ratios;
     size_t missing, added; /* rows that the table lacked at the start; rows since then */
     int quiet;
     char columns[LINE_SIZE]; /* their names */
     int named;               /* they have been printed */
     sweep_table table;
-    tool_job job[JOBS_MOST];
-    char key[JOBS_MOST][LINE_SIZE]; /* the first columns of the row that a job is for */
+    job_pool jobs;
 } sweep;
 
 static command self;
@@ -135,7 +134,7 @@ take(sweep *s, p2p_swarm *checked, int opt)
         s->ratio[s->ratios++] = command_number(&self, "ratio", optarg, 1, 1e9);
         break;
     case OPTION_JOBS:
-        s->jobs = (size_t)command_integer(&self, "jobs", optarg, 1, JOBS_MOST);
+        s->jobs.size = (size_t)command_integer(&self, "jobs", optarg, 1, JOBS_MOST);
         break;
     case OPTION_QUIET:
         s->quiet = 1;
@@ -339,49 +338,32 @@ append_ratio(char *row, const json_t *object)
     json_decref(ratio);
 }
 
-/* The first line of the standard error of a run. */
-static void
-append_note(char *row, FILE *err)
-{
-    char line[WORD_SIZE] = "";
-
-    rewind(err);
-    if (fgets(line, sizeof line, err) == NULL)
-        line[0] = '\0';
-    for (char *c = line; *c != '\0'; c++)
-        *c = *c == '\t' ? ' ' : *c == '\n' ? '\0' : *c;
-    append(row, LINE_SIZE, line, "");
-}
-
+/* result: NULL if there is none. */
 static p2p_status
-finish(sweep *s, size_t which)
-{
-    tool_job *job = &s->job[which];
-    char row[LINE_SIZE];
-    json_t *object;
-
-    snprintf(row, sizeof row, "%s", s->key[which]);
-    rewind(job->out);
-    object = json_loadf(job->out, 0, NULL);
-    for (const char *const *r = results; *r != NULL; r++)
-        append_result(row, json_object_get(object, *r));
-    append_ratio(row, object);
-    append_note(row, job->err);
-    json_decref(object);
-    job_end(job);
-    return add_row(s, row);
-}
-
-static p2p_status
-refuse(sweep *s, const char *key, const char *why)
+add_result(sweep *s, size_t combination, const json_t *result, const char *note)
 {
     char row[LINE_SIZE];
 
-    snprintf(row, sizeof row, "%s", key);
+    describe(s, combination, row);
     for (const char *const *r = results; *r != NULL; r++)
-        append(row, sizeof row, "n/a", "\t");
-    append(row, sizeof row, "n/a\t", why);
+        append_result(row, json_object_get(result, *r));
+    append_ratio(row, result);
+    append(row, sizeof row, note, "");
     return add_row(s, row);
+}
+
+/* The note of a run is its first message. */
+static p2p_status
+take_outcome(void *s, const job_outcome *job)
+{
+    char note[WORD_SIZE];
+
+    if (fgets(note, sizeof note, job->messages) == NULL)
+        note[0] = '\0';
+    note[strcspn(note, "\n")] = '\0';
+    for (char *tab = note; (tab = strchr(tab, '\t')) != NULL;)
+        *tab = ' ';
+    return add_result(s, job->number, job->result, note);
 }
 
 /* Rows must be comparable, so the method is fixed unless it must be robust. A later --method replaces it. */
@@ -396,10 +378,10 @@ default_method(const sweep *s, size_t combination)
 }
 
 static p2p_status
-start(sweep *s, size_t which, size_t combination)
+start(sweep *s, size_t combination, const char *key)
 {
     static char words[SETTINGS_MOST][WORD_SIZE];
-    sweep_folder folder = table_folder(s->output, s->key[which]);
+    sweep_folder folder = table_folder(s->output, key);
     p2p_status st;
     char *argv[SETTINGS_MOST + 9] = { "p2popt",   "run",    "--json", "--quiet", default_method(s, combination),
                                       "--output", folder.s, "--force" };
@@ -413,7 +395,7 @@ start(sweep *s, size_t which, size_t combination)
         argv[8 + i] = words[i];
     }
     st = output_folder(folder.s);
-    return st == P2P_OK ? job_start(&s->job[which], argv) : st;
+    return st == P2P_OK ? job_pool_start(&s->jobs, argv, combination) : st;
 }
 
 static const char *
@@ -423,19 +405,6 @@ impossible(const sweep *s, size_t combination)
         if (s->settings[i].why_not[value_of(s, i, combination)] != NULL)
             return s->settings[i].why_not[value_of(s, i, combination)];
     return NULL;
-}
-
-/* A job that is free, after waiting for one if need be; JOBS_MOST after a signal. */
-static p2p_status
-free_job(sweep *s, size_t *which)
-{
-    for (*which = 0; *which < s->jobs; ++*which)
-        if (s->job[*which].out == NULL)
-            return P2P_OK;
-    *which = job_wait(s->job, s->jobs);
-    if (*which == s->jobs)
-        return P2P_OK;
-    return finish(s, *which);
 }
 
 static void
@@ -457,27 +426,19 @@ sweep_all(sweep *s)
     const size_t count = combinations(s);
     char key[LINE_SIZE];
     const char *why;
-    size_t which;
     p2p_status st = P2P_OK;
 
     begin_progress(s);
-    for (size_t i = 0; i < count && st == P2P_OK && !signals_stopped(); i++) {
+    for (size_t i = 0; i < count && st == P2P_OK; i++) {
         describe(s, i, key);
         if (table_has(&s->table, key))
             continue;
-        if ((why = impossible(s, i)) != NULL)
-            st = refuse(s, key, why);
-        else if ((st = free_job(s, &which)) == P2P_OK && which < s->jobs) {
-            memcpy(s->key[which], key, sizeof key);
-            st = start(s, which, i);
-        }
+        why = impossible(s, i);
+        st = why != NULL ? add_result(s, i, NULL, why) : start(s, i, key);
     }
-    for (size_t i = 0; i < s->jobs && st == P2P_OK && !signals_stopped(); i++)
-        while (s->job[i].out != NULL && st == P2P_OK && !signals_stopped() &&
-               (which = job_wait(s->job, s->jobs)) < s->jobs)
-            st = finish(s, which);
-    for (size_t i = 0; i < s->jobs; i++)
-        job_end(&s->job[i]);
+    if (st == P2P_OK)
+        st = job_pool_wait(&s->jobs);
+    job_pool_clear(&s->jobs);
     progress_end();
     return st;
 }
@@ -485,12 +446,12 @@ sweep_all(sweep *s)
 static int
 run(int argc, char **argv)
 {
-    static sweep s; /* an initialiser would put its 2 MB into the program file */
+    static sweep s;
     p2p_swarm *checked;
     int opt;
     p2p_status st;
 
-    s.jobs = 1;
+    s.jobs = (job_pool){ .size = 1, .on_end = take_outcome, .user = &s };
     if ((st = p2p_swarm_new(&checked)) != P2P_OK)
         return command_failure(&sweep_command, st);
     self = swarm_arguments_join(&sweep_command, checked);
@@ -506,9 +467,7 @@ run(int argc, char **argv)
     if ((st = expand_ratios(&s)) == P2P_OK && (st = open_table(&s)) == P2P_OK)
         st = sweep_all(&s);
     table_close(&s.table);
-    if (st != P2P_OK)
-        return command_failure(&self, st);
-    return command_flush(&self) == EXIT_OK && !signals_stopped() ? EXIT_OK : EXIT_RUN;
+    return st == P2P_OK ? command_flush(&self) : command_failure(&self, st);
 }
 
 const command sweep_command = {

@@ -1,0 +1,228 @@
+#include "common/child.h"
+
+#include "common/command.h"
+#include "common/signals.h"
+#include "os_process.h"
+
+#include <errno.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+extern char **environ;
+
+/* A child finds the process id of its parent in this variable. */
+#define PARENT "P2POPT_CHILD_OF"
+
+/* ---- the start */
+
+/* `settings` ends with NULL, and replaces the variables with the same names. The caller frees only the list. */
+static char **
+environment_with(char *const settings[])
+{
+    size_t count = 0, added = 0;
+    char **list;
+
+    while (environ[count] != NULL)
+        count++;
+    while (settings[added] != NULL)
+        added++;
+    if ((list = calloc(count + added + 1, sizeof *list)) == NULL)
+        return NULL;
+    memcpy(list, settings, added * sizeof *list);
+    for (size_t i = 0, kept = added; i < count; i++) {
+        size_t k = 0;
+
+        while (k < added && strncmp(environ[i], settings[k], strcspn(settings[k], "=") + 1) != 0)
+            k++;
+        if (k == added)
+            list[kept++] = environ[i];
+    }
+    return list;
+}
+
+/* A descriptor that is duplicated onto itself stays open in the new program. Returns 0 or an error number. */
+static int
+pass_files(posix_spawn_file_actions_t *actions, const child_request *request)
+{
+    FILE *const streams[] = { request->in, request->out, request->err };
+    int error = 0;
+
+    for (int fd = STDIN_FILENO; error == 0 && fd <= STDERR_FILENO; fd++)
+        if (streams[fd] != NULL)
+            error = posix_spawn_file_actions_adddup2(actions, fileno(streams[fd]), fd);
+    for (size_t i = 0; error == 0 && i < request->kept_count; i++)
+        if (request->kept[i] >= 0)
+            error = posix_spawn_file_actions_adddup2(actions, request->kept[i], request->kept[i]);
+    return error;
+}
+
+/* Returns 0 or an error number. */
+static int
+spawn(pid_t *pid, const char *file, const child_request *request, char *const environment[])
+{
+    posix_spawn_file_actions_t actions;
+    posix_spawnattr_t attributes;
+    sigset_t mask;
+    int error = posix_spawn_file_actions_init(&actions);
+
+    if (error != 0)
+        return error;
+    if ((error = pass_files(&actions, request)) == 0 && (error = posix_spawnattr_init(&attributes)) == 0) {
+        signals_shield(&mask);
+        posix_spawnattr_setsigmask(&attributes, &mask);
+        posix_spawnattr_setflags(&attributes, request->is_shielded ? POSIX_SPAWN_SETSIGMASK : 0);
+        error = posix_spawnp(pid, file, &actions, &attributes, request->argv, environment);
+        posix_spawnattr_destroy(&attributes);
+    }
+    posix_spawn_file_actions_destroy(&actions);
+    return error;
+}
+
+p2p_status
+child_start(child_process *self, const child_request *request)
+{
+    char parent[sizeof PARENT + 24];
+    /* OpenBLAS would start threads before main, which spin for a third of a short run. */
+    char *const own[] = { parent, "OPENBLAS_NUM_THREADS=1", NULL };
+    /* Other programs read UTF-8 from us. In the locale C, gnuplot prints a warning for it. */
+    char *const other[] = { "LC_ALL=C.UTF-8", NULL };
+    const int is_own = request->own_program != NULL;
+    char **environment;
+    pid_t pid;
+    int error = ENOMEM;
+
+    snprintf(parent, sizeof parent, PARENT "=%ld", (long)getpid());
+    if ((environment = environment_with(is_own ? own : other)) != NULL)
+        error = spawn(&pid, is_own ? request->own_program : request->argv[0], request, environment);
+    free(environment);
+    if (error != 0)
+        return p2p_fail(error == ENOENT && !is_own ? P2P_ENOTSUP : P2P_EIO, "%s: cannot be run: %s", request->argv[0],
+                        strerror(error));
+    self->pid = pid;
+    return P2P_OK;
+}
+
+/* The parent may have ended before the child can ask to end with it. */
+static void
+follow(pid_t parent)
+{
+    p2pi_os_end_with_parent();
+    if (getppid() != parent)
+        _exit(EXIT_RUN);
+}
+
+void
+child_follow_parent(void)
+{
+    const char *parent = getenv(PARENT);
+
+    if (parent != NULL)
+        follow((pid_t)strtol(parent, NULL, 10));
+    unsetenv(PARENT);
+}
+
+p2p_status
+child_fork(child_process *self, int (*work)(void *user), void *user)
+{
+    const pid_t parent = getpid();
+    pid_t pid;
+
+    fflush(NULL);
+    if ((pid = fork()) < 0)
+        return p2p_fail(P2P_EIO, "a new process cannot be started: %s", strerror(errno));
+    if (pid == 0) {
+        follow(parent);
+        exit(work(user));
+    }
+    self->pid = pid;
+    return P2P_OK;
+}
+
+p2p_status
+child_filter(char *const argv[], FILE *in, FILE *out)
+{
+    child_process child = { 0 };
+    p2p_status st;
+
+    if (ferror(in) || fflush(in) != 0 || lseek(fileno(in), 0, SEEK_SET) != 0)
+        return p2p_fail(P2P_EIO, "%s: its input cannot be written: %s", argv[0], strerror(errno));
+    if ((st = child_start(&child, &(child_request){ .argv = argv, .in = in, .out = out })) != P2P_OK)
+        return st;
+    child_wait(&child);
+    if (child.signal != 0)
+        return p2p_fail(P2P_EIO, "%s: ended by signal %d", argv[0], child.signal);
+    if (child.exit_status != 0)
+        return p2p_fail(P2P_EIO, "%s: ended with exit status %d", argv[0], child.exit_status);
+    return P2P_OK;
+}
+
+/* ---- the end */
+
+/* User and system time of all children that this process has waited for. */
+static double
+children_seconds(void)
+{
+    struct rusage used;
+
+    getrusage(RUSAGE_CHILDREN, &used);
+    return (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+           1e-6 * (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
+}
+
+/* Call waitpid once, and note the end of one of the children. Returns its index, or count. */
+static size_t
+reap(child_process *children, size_t count, pid_t which, int options)
+{
+    const double before = children_seconds();
+    int status;
+    const pid_t pid = waitpid(which, &status, options);
+
+    for (size_t i = 0; i < count && pid > 0; i++)
+        if (children[i].pid == pid) {
+            children[i].pid = 0;
+            children[i].exit_status = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+            children[i].signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+            children[i].cpu_seconds = children_seconds() - before;
+            return i;
+        }
+    return count;
+}
+
+void
+child_signal(const child_process *self, int number)
+{
+    const pid_t pid = self->pid;
+
+    if (pid != 0)
+        kill(pid, number);
+}
+
+int
+child_is_running(child_process *self)
+{
+    return self->pid != 0 && reap(self, 1, self->pid, WNOHANG) == 1;
+}
+
+void
+child_wait(child_process *self)
+{
+    while (self->pid != 0)
+        reap(self, 1, self->pid, 0);
+}
+
+size_t
+child_wait_any(child_process *children, size_t count)
+{
+    return reap(children, count, -1, 0);
+}
+
+void
+child_kill(child_process *self)
+{
+    child_signal(self, SIGKILL);
+    child_wait(self);
+}

@@ -1,0 +1,49 @@
+/* The child processes of the programs. A child that runs code of p2popt ends with its parent. */
+#ifndef CHILD_H
+#define CHILD_H
+
+#include <p2popt/status.h>
+#include <stdio.h>
+#include <sys/types.h>
+
+/** Zero it first. */
+typedef struct {
+    volatile pid_t pid; /* 0: it is not running. A signal handler may read this */
+
+    /* The end of the child. */
+    int exit_status;    /* -1: a signal has ended it */
+    int signal;         /* that signal, or 0 */
+    double cpu_seconds; /* user and system time */
+} child_process;
+
+typedef struct {
+    const char *own_program; /* the file of p2popt or p2popt-lab. NULL: argv[0] is another program, in PATH */
+    char *const *argv;
+    FILE *in, *out, *err; /* NULL: the stream of this process */
+    const int *kept;      /* descriptors that stay open in the child. A negative one is skipped */
+    size_t kept_count;
+    int is_shielded; /* see signals_shield */
+} child_request;
+
+/** Start a program. P2P_EIO, or P2P_ENOTSUP if there is no such program. */
+p2p_status child_start(child_process *self, const child_request *request);
+/** Call a function in a copy of this process, which must have one thread. It returns the exit status. P2P_EIO. */
+p2p_status child_fork(child_process *self, int (*work)(void *user), void *user);
+/** Call this at the start of a program. If child_start has started it, it ends with its parent. */
+void child_follow_parent(void);
+
+/** Run a program of PATH on all of the file `in`, and wait for it. It fails as child_start does, or with P2P_EIO. */
+p2p_status child_filter(char *const argv[], FILE *in, FILE *out);
+
+/* The following functions ignore a child that is not running. */
+
+/** A signal handler may call this. */
+void child_signal(const child_process *self, int number);
+int child_is_running(child_process *self);
+void child_wait(child_process *self);
+/** Wait once. Returns the index of a child that has ended, or count after a signal or the end of another process. */
+size_t child_wait_any(child_process *children, size_t count);
+/** Send SIGKILL, and wait for the end. */
+void child_kill(child_process *self);
+
+#endif

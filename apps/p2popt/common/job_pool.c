@@ -1,0 +1,138 @@
+#include "common/job_pool.h"
+
+#include "common/command.h"
+#include "common/plugin_arguments.h"
+#include "common/signals.h"
+#include "os_process.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { WORDS_MAX = 512 };
+
+/* PATH is not searched, because it may have another version of the program. */
+static p2p_status
+find_program(char path[PATH_MAX], const char *name)
+{
+    char own[PATH_MAX];
+
+    strcpy(path, p2pi_os_own_program());
+    if (strcmp(name, command_program) == 0)
+        return P2P_OK;
+    if (realpath(path, own) == NULL)
+        return p2p_fail(P2P_EIO, "the file of %s is unknown: %s", command_program, strerror(errno));
+    if (snprintf(path, PATH_MAX, "%s/%s", dirname(own), name) >= PATH_MAX || access(path, X_OK) != 0)
+        return p2p_fail(P2P_EIO, "%s: expected this program in the folder of %s", path, command_program);
+    return P2P_OK;
+}
+
+/* The words of a job may come from a file, so they must not load code. */
+static p2p_status
+add_plugins(char *argv[WORDS_MAX + PLUGIN_WORDS + 1], char *const given[])
+{
+    int n = 0;
+
+    for (int i = 0; given[i] != NULL; i++) {
+        if (i == WORDS_MAX)
+            return p2p_fail(P2P_EINVAL, "%s %s: expected at most %d words", given[0], given[1], WORDS_MAX);
+        if (plugin_is_option(given[i]))
+            return p2p_fail(P2P_EINVAL,
+                            "--plugin: only the command line may load code: give this option to %s itself",
+                            command_program);
+        argv[n++] = given[i];
+        if (i == 1)
+            n = plugin_words(argv, n);
+    }
+    argv[n] = NULL;
+    return plugin_check_files();
+}
+
+static void
+free_slot(job_pool *self, size_t i)
+{
+    child_kill(&self->children[i]);
+    if (self->slots[i].out != NULL)
+        fclose(self->slots[i].out);
+    if (self->slots[i].err != NULL)
+        fclose(self->slots[i].err);
+    self->slots[i] = (struct job_slot){ 0 };
+}
+
+/* Returns self->size if no slot is in this state. */
+static size_t
+find_slot(const job_pool *self, int is_busy)
+{
+    size_t i = 0;
+
+    while (i < self->size && (self->children[i].pid != 0) != is_busy)
+        i++;
+    return i;
+}
+
+static p2p_status
+check_signals(void)
+{
+    return signals_stopped() ? p2p_fail(P2P_EIO, "stopped by a signal") : P2P_OK;
+}
+
+/* Ctrl-C also reaches the jobs, so the output of a job does not count after a signal. */
+static p2p_status
+finish_one(job_pool *self)
+{
+    const size_t i = child_wait_any(self->children, self->size);
+    p2p_status st = check_signals();
+    json_t *result;
+
+    if (st != P2P_OK || i == self->size)
+        return st;
+    rewind(self->slots[i].out);
+    rewind(self->slots[i].err);
+    result = json_loadf(self->slots[i].out, 0, NULL);
+    st = self->on_end(self->user,
+                      &(job_outcome){ self->slots[i].number, result, self->slots[i].err, &self->children[i] });
+    json_decref(result);
+    free_slot(self, i);
+    return st == P2P_OK ? check_signals() : st;
+}
+
+p2p_status
+job_pool_start(job_pool *self, char *const words[], size_t number)
+{
+    char path[PATH_MAX], *argv[WORDS_MAX + PLUGIN_WORDS + 1];
+    child_request request = { .own_program = path, .argv = argv };
+    p2p_status st = check_signals();
+    size_t i;
+
+    while ((i = find_slot(self, 0)) == self->size && st == P2P_OK)
+        st = finish_one(self);
+    if (st != P2P_OK || (st = add_plugins(argv, words)) != P2P_OK || (st = find_program(path, words[0])) != P2P_OK)
+        return st;
+    argv[0] = path; /* the job may need it to start nodes */
+    request.out = tmpfile();
+    request.err = tmpfile();
+    self->slots[i] = (struct job_slot){ number, request.out, request.err };
+    if (request.out == NULL || request.err == NULL)
+        return p2p_fail(P2P_EIO, "no temporary file for a run: %s", strerror(errno));
+    return child_start(&self->children[i], &request);
+}
+
+p2p_status
+job_pool_wait(job_pool *self)
+{
+    p2p_status st = check_signals();
+
+    while (st == P2P_OK && find_slot(self, 1) < self->size)
+        st = finish_one(self);
+    return st;
+}
+
+void
+job_pool_clear(job_pool *self)
+{
+    for (size_t i = 0; i < self->size; i++)
+        free_slot(self, i);
+}
