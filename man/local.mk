@@ -21,6 +21,7 @@ dist_man_MANS += \
 	%D%/p2popt-lab-compare.1 \
 	%D%/p2popt-lab-gof.1 \
 	%D%/p2popt-lab-plan.1 \
+	%D%/p2popt-lab-sweep.1 \
 	%D%/p2popt-lab.1 \
 	%D%/p2popt-launch.7 \
 	%D%/p2popt-list.1 \
@@ -46,7 +47,6 @@ dist_man_MANS += \
 	%D%/p2popt-solve.1 \
 	%D%/p2popt-status.1 \
 	%D%/p2popt-stop.1 \
-	%D%/p2popt-sweep.1 \
 	%D%/p2popt-swarm.5 \
 	%D%/p2popt-topologies.7 \
 	%D%/p2popt-topology.1 \
@@ -77,7 +77,7 @@ CLEANFILES += p2popt.pdf
 .PHONY: need-mandoc
 need-mandoc:
 	@test "$(MANDOC)" != : || { echo "mandoc is missing: install it, and run configure again" >&2; exit 1; }
-html-local: need-mandoc p2popt$(EXEEXT)
+html-local: need-mandoc p2popt$(EXEEXT) p2popt-lab$(EXEEXT)
 	MANDOC=$(MANDOC) PATH="$(abs_builddir):$$PATH" P2POPT_DATADIR="$(abs_srcdir)/share" $(srcdir)/%D%/html/build manual
 pdf-local: need-mandoc
 	$(MANDOC) -I os=p2popt -T pdf -O paper=a4 $$(sed -n 's|^@|$(srcdir)/%D%/|p' $(srcdir)/%D%/html/index.html) >p2popt.pdf

@@ -79,7 +79,8 @@ for program in p2popt p2popt-lab; do
     done
 done
 
-has_default() { COLUMNS=300 p2popt "$1" --help | tr -s ' \n' ' ' | grep -o -e "--$2 [A-Zy][^]]*]" | tail -n 1 | grep -F "[$3]"; }
+help_of() { COLUMNS=300 p2popt "$1" --help 2>/dev/null || COLUMNS=300 p2popt-lab "$1" --help; }
+has_default() { help_of "$1" | tr -s ' \n' ' ' | grep -o -e "--$2 [A-Zy][^]]*]" | tail -n 1 | grep -F "[$3]"; }
 has_true_defaults() {
     has_default init connect-timeout '14 d'
     has_default run connect-timeout '60 s; --method auto raises it for slow links'
@@ -124,7 +125,7 @@ reports_fit() {
     fits p2popt topology describe --nodes 8 one-peer
     fits p2popt-lab plan --model "$SRCDIR/share/claims/inputs/vgg16.model" --bandwidth 100mbit
     fits p2popt-lab claim
-    in_terminal 80 p2popt sweep --nodes 4 --data sample:heart --seed 1 --seed 2 --rounds 5 --output rows.tsv >rows
+    in_terminal 80 p2popt-lab sweep --nodes 4 --data sample:heart --seed 1 --seed 2 --rounds 5 --output rows.tsv >rows
     grep -e '--seed 2' rows && grep 'accuracy [0-9.]* %' rows || return 1
     [ "$(grep -c '[0-9]\{6\}' rows)" = 0 ]
     in_terminal 80 p2popt run --transport sim --nodes 40 --method cold --problem quadratic:dim=2 --rounds 50 \

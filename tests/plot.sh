@@ -52,7 +52,7 @@ apostrophes() {
 check "a text may begin with an apostrophe" apostrophes
 
 of_a_sweep() {
-    "$P2POPT" sweep --quiet --output table $heart --compressor qinf --compressor sign --seed 1 --seed 2 &&
+    "$P2POPT_LAB" sweep --quiet --output table $heart --compressor qinf --compressor sign --seed 1 --seed 2 &&
         cmp run/run.jsonl table.runs/qinf_2_*/run.jsonl && plot table && is "$(titles)" "qinf sign" curves
 }
 check "sweep stores complete curves" of_a_sweep
@@ -65,7 +65,7 @@ check "seeds become a mean and a band" seeds
 missing() { rm -r table.runs/sign_* && plot table 2>err && said err "table:5: the row is left out" && is "$(titles)" qinf curves; }
 check "a row without a curve causes a notice" missing
 diverged() {
-    "$P2POPT" sweep --quiet --output steps --nodes 3 --problem ridge --data sample:heart --rounds 300 --report-every 1 \
+    "$P2POPT_LAB" sweep --quiet --output steps --nodes 3 --problem ridge --data sample:heart --rounds 300 --report-every 1 \
         --method dgd:step=0.1 --method dgd:step=10 && plot steps &&
         is "$(titles)" "dgd:step=0.1 dgd:step=10 (failed)" curves &&
         series 1 | awk 'NR == 1 { first = $2 } { last = $2 } END { exit !(last > 1000 * first) }'

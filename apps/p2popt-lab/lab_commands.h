@@ -4,6 +4,6 @@
 
 #include "common/command.h"
 
-extern const command claim_command, compare_command, gof_command, plan_command;
+extern const command claim_command, compare_command, gof_command, plan_command, sweep_command;
 
 #endif

@@ -2,7 +2,8 @@
 #include "common/program.h"
 #include "lab_commands.h"
 
-static const command *const commands[] = { &claim_command, &compare_command, &gof_command, &plan_command, NULL };
+static const command *const commands[] = { &claim_command, &compare_command, &gof_command,
+                                           &plan_command,  &sweep_command,   NULL };
 
 static const char *const tool_commands[] = {
 #define P2P_COMMAND(name) #name,

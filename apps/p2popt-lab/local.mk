@@ -31,6 +31,9 @@ p2popt_lab_SOURCES = \
 	%D%/plan/plan_search.c %D%/plan/plan_search.h \
 	%D%/plan/plan_timing.c %D%/plan/plan_timing.h \
 	%D%/plan/step_model.c %D%/plan/step_model.h \
+	%D%/sweep/sweep_command.c \
+	%D%/sweep/sweep_ratio.c %D%/sweep/sweep_ratio.h \
+	%D%/sweep/sweep_summary.c %D%/sweep/sweep_summary.h \
 	%D%/trial/contest.c %D%/trial/contest.h \
 	%D%/trial/trial_measure.c %D%/trial/trial_measure.h \
 	%D%/trial/trial_outcome.c %D%/trial/trial_outcome.h \

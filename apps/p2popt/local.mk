@@ -79,10 +79,6 @@ p2popt_SOURCES = \
 	%D%/run/tolerated_nodes.c %D%/run/tolerated_nodes.h \
 	%D%/solve/predict_command.c \
 	%D%/solve/solve_command.c \
-	%D%/sweep/sweep_command.c \
-	%D%/sweep/sweep_ratio.c %D%/sweep/sweep_ratio.h \
-	%D%/sweep/sweep_summary.c %D%/sweep/sweep_summary.h \
-	%D%/sweep/sweep_table.c %D%/sweep/sweep_table.h \
 	%D%/tune/tune_candidates.c %D%/tune/tune_candidates.h \
 	%D%/tune/tune_choice.c %D%/tune/tune_choice.h \
 	%D%/tune/tune_command.c \

@@ -9,7 +9,7 @@ static const command *const commands[] = {
     NULL
 };
 
-static const char *const lab_commands[] = { "claim", "compare", "gof", "plan", NULL };
+static const char *const lab_commands[] = { "claim", "compare", "gof", "plan", "sweep", NULL };
 
 static const program p2popt = {
     .name = "p2popt",

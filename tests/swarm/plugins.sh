@@ -53,7 +53,7 @@ aggregates() {
 }
 check "its aggregator resists an attack" aggregates
 
-sweep() { p2popt sweep $heart --method my-ef21 --method ef21 --compressor my-block-max --rounds 20 --output methods.tsv "$@"; }
+sweep() { p2popt-lab sweep $heart --method my-ef21 --method ef21 --compressor my-block-max --rounds 20 --output methods.tsv "$@"; }
 sweeps() {
     sweep --plugin plugin.so --jobs 2 && said methods.tsv "plugin=plugin.so@sha256:$(digest plugin.so)" &&
         is "$(grep -c 'ef21	rounds	20	0\.' methods.tsv)" 2 rows

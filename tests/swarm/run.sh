@@ -127,7 +127,7 @@ alone() {
         shift
     done
     rm -f alone.tsv
-    "$P2POPT" sweep "$@" $same --output alone.tsv --quiet &&
+    "$P2POPT_LAB" sweep "$@" $same --output alone.tsv --quiet &&
         awk 'NR > 2 && !/(^|\t)rounds\t5\t/ { print; failed = 1 } END { exit failed || NR < 3 }' alone.tsv
 }
 methods=$("$P2POPT" list methods | cut -d' ' -f1 | grep -vx admm) # its problems come from programs

@@ -40,6 +40,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/site_weights.c %D%/site_weights.h \
 	%D%/swarm_arguments.c %D%/swarm_arguments.h \
 	%D%/swarm_part.c %D%/swarm_part.h \
+	%D%/sweep_table.c %D%/sweep_table.h \
 	%D%/terminal.c %D%/terminal.h \
 	%D%/temporary_folder.c %D%/temporary_folder.h \
 	%D%/tuned_swarm.c %D%/tuned_swarm.h

@@ -1,7 +1,7 @@
 #include "plot/curve_set.h"
 
 #include "common/json_number.h"
-#include "sweep/sweep_table.h"
+#include "common/sweep_table.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,5 +1,4 @@
-/* p2popt sweep: the same run with every combination of the options that were given more than once, as a table. */
-#include "commands.h"
+/* p2popt-lab sweep: the same run with every combination of the options that were given more than once, as a table. */
 #include "common/job_pool.h"
 #include "common/method_choice.h"
 #include "common/output_file.h"
@@ -7,9 +6,10 @@
 #include "common/progress.h"
 #include "common/signals.h"
 #include "common/swarm_arguments.h"
+#include "common/sweep_table.h"
+#include "lab_commands.h"
 #include "sweep/sweep_ratio.h"
 #include "sweep/sweep_summary.h"
-#include "sweep/sweep_table.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -477,8 +477,9 @@ const command sweep_command = {
     .options = options,
     .run = run,
     .examples = { { "Compare two compressors. Each repeated option adds runs",
-                    "p2popt sweep --nodes 4 --data sample:heart --compressor identity --compressor qinf:bits=2 "
+                    "p2popt-lab sweep --nodes 4 --data sample:heart --compressor identity --compressor qinf:bits=2 "
                     "--output compressors.tsv" },
-                  { "Vary the number of nodes and the seed", "p2popt sweep --data sample:heart --nodes 4 --nodes 8 "
-                                                             "--seed 1 --seed 2 --rounds 100 --output nodes.tsv" } },
+                  { "Vary the number of nodes and the seed",
+                    "p2popt-lab sweep --data sample:heart --nodes 4 --nodes 8 "
+                    "--seed 1 --seed 2 --rounds 100 --output nodes.tsv" } },
 };

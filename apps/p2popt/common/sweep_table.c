@@ -1,4 +1,4 @@
-#include "sweep/sweep_table.h"
+#include "common/sweep_table.h"
 
 #include "common/output_file.h"
 
