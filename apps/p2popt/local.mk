@@ -34,7 +34,7 @@ p2popt_SOURCES = \
 	%D%/operate/keygen_command.c \
 	%D%/operate/log_file.c %D%/operate/log_file.h %D%/operate/log_level.c %D%/operate/log_level.h \
 	%D%/operate/metrics_server.h \
-	%D%/operate/node_command.c \
+	%D%/operate/node_command.c %D%/operate/node_command.h \
 	%D%/operate/node_health.c %D%/operate/node_health.h \
 	%D%/operate/node_launch.c %D%/operate/node_launch.h \
 	%D%/operate/node_model.c %D%/operate/node_model.h \

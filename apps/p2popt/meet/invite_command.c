@@ -20,7 +20,7 @@ typedef struct {
     site_meeting site; /* first, because the callbacks get its address */
     command cmd;
     size_t nodes;
-    int has_table, json, has_method; /* has_method: --method is given, also as auto */
+    int has_table, has_method; /* has_method: --method is given, also as auto */
     short_form table;
     method_choice choice;
     json_t *keys;                                    /* the keys of the swarm that are given, with their texts */
@@ -50,7 +50,7 @@ static void
 print_ticket(void *user, size_t rank, const char *ticket)
 {
     const invite_request *p = user;
-    FILE *out = p->json ? stderr : stdout;
+    FILE *out = p->site.node.json ? stderr : stdout;
 
     dialogue_interrupt();
     terminal_line(stderr, "p2popt invite: ticket for node %zu, valid for %s. Its site runs: p2popt join TICKET%s",
@@ -156,10 +156,9 @@ read_arguments(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
     int opt;
 
     p->keys = json_object();
-    p->site.cmd = &p->cmd;
+    site_meeting_init(&p->site, &p->cmd);
     p->site.meeting.lifetime = DAY;
     while ((opt = command_next_option(&p->cmd, argc, argv)) != -1) {
-        p->json |= opt == OPTION_NODE_JSON;
         p->has_method |= opt == OPTION_METHOD;
         if (!site_meeting_take(&p->site, opt, argc, argv))
             take_option(p, swarm, opt);
@@ -177,7 +176,7 @@ read_arguments(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
 static int
 dry_run(invite_request *p, p2p_swarm *swarm)
 {
-    offer_review review = { .cmd = &p->cmd, .site = &p->site.site };
+    offer_review review = { .cmd = &p->cmd, .site = &p->site.node.site };
     p2p_status st = P2P_OK;
 
     short_form_print(&p->cmd, &p->table);
@@ -265,9 +264,9 @@ run(int argc, char **argv)
     read_arguments(&p, settings, argc, argv);
     if (p.site.into != NULL)
         begin_generation(&p, &settings, argc - optind);
-    status = p.site.site.dry_run ? dry_run(&p, settings) : meet(&p, settings);
+    status = p.site.node.site.dry_run ? dry_run(&p, settings) : meet(&p, settings);
     p2p_swarm_destroy(&settings);
-    if (status != EXIT_OK || p.site.site.dry_run)
+    if (status != EXIT_OK || p.site.node.site.dry_run)
         return status;
     if (!p.has_table)
         return site_meeting_print_use(&p.site);

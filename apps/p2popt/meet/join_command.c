@@ -101,9 +101,10 @@ has_table(const site_meeting *site)
 static int
 run(int argc, char **argv)
 {
-    static site_meeting site = { .cmd = &join_command };
+    static site_meeting site;
     int opt, follows = 0, status;
 
+    site_meeting_init(&site, &join_command);
     while ((opt = command_next_option(&join_command, argc, argv)) != -1)
         if (opt == OPTION_FOLLOW)
             follows = 1;
@@ -111,7 +112,7 @@ run(int argc, char **argv)
             site.meeting.relay = optarg;
         else
             site_meeting_take(&site, opt, argc, argv);
-    if (follows && (site.site.dry_run || (site.into == NULL && optind + 1 == argc)))
+    if (follows && (site.node.site.dry_run || (site.into == NULL && optind + 1 == argc)))
         return command_usage_error(&join_command,
                                    "--follow needs a running node: expected a table, and no --dry-run");
     site.review.asks = !site.yes;

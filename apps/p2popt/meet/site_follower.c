@@ -50,7 +50,7 @@ start_node(site_meeting *site, int is_continued)
     signals_catch(forward);
     if (site->meeting.listen_fd > 0)
         close(site->meeting.listen_fd);
-    site->saving.start = NULL;
+    site->node.saving.start = NULL;
     return P2P_OK;
 }
 

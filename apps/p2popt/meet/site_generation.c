@@ -25,7 +25,7 @@ stop(void *user)
 {
     const site_meeting *site = user;
     json_t *request = json_pack("{s:s}", "ask", "stop"), *answer = NULL;
-    const char *given = site_meeting_argument(site, "control");
+    const char *given = site->node.control;
 
     if (control_socket_ask(given != NULL ? given : site->folder.control, request, &answer) != P2P_OK &&
         site->meeting.is_running(user))
@@ -57,7 +57,7 @@ check_options(const site_meeting *site)
     const char *given = site->output != NULL         ? "output"
                         : site->meeting.name != NULL ? "name"
                         : site->meeting.host != NULL ? "host"
-                        : site->site.dry_run         ? "dry-run"
+                        : site->node.site.dry_run    ? "dry-run"
                                                      : NULL;
 
     if (given != NULL)
@@ -68,15 +68,14 @@ check_options(const site_meeting *site)
 void
 site_generation_begin(site_meeting *site)
 {
-    json_t *options, *argument;
-    const char *name;
+    json_t *options;
     p2p_status st;
 
     check_options(site);
     if ((st = site_folder_enter(&site->folder, site->into, &options)) != P2P_OK ||
         (st = site_generation_read(site)) != P2P_OK)
         exit(command_failure(site->cmd, st));
-    json_object_foreach(options, name, argument) site_meeting_default(site, name, json_string_value(argument));
+    site_meeting_inherit(site, options);
     site_meeting_open(site, 0);
 }
 
@@ -134,14 +133,14 @@ has_model(const site_meeting *site)
 int
 site_generation_run(site_meeting *site)
 {
-    char checkpoints[sizeof site->folder.description];
+    static char checkpoints[sizeof site->folder.description];
 
-    if (site->saving.start == NULL && has_model(site))
-        site_meeting_pass(site, "start", site->folder.model);
-    if (site->saving.folder != NULL) {
-        snprintf(checkpoints, sizeof checkpoints, "%s/after-%zu-sites", site->saving.folder,
+    if (site->node.saving.start == NULL && has_model(site))
+        site->node.saving.start = site->folder.model;
+    if (site->node.saving.folder != NULL) {
+        snprintf(checkpoints, sizeof checkpoints, "%s/after-%zu-sites", site->node.saving.folder,
                  p2p_swarm_size(site->previous));
-        site_meeting_pass(site, "checkpoint", checkpoints);
+        site->node.saving.folder = checkpoints;
     }
     return site_meeting_run_node(site);
 }

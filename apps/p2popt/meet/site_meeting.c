@@ -1,6 +1,5 @@
 #include "meet/site_meeting.h"
 
-#include "commands.h"
 #include "common/certificate.h"
 #include "common/json_output.h"
 #include "common/plugin_arguments.h"
@@ -10,74 +9,21 @@
 #include "common/terminal.h"
 #include "meet/dialogue.h"
 #include "operate/control_socket.h"
-#include "operate/log_level.h"
+#include "operate/node_command.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* ---- options */
 
-/* Returns word_count if there is no such option. */
-static size_t
-find_word(const site_meeting *self, const char *name)
-{
-    size_t i = 0;
-
-    while (i < self->word_count && strcmp(self->words[i], name) != 0)
-        i += 2;
-    return i;
-}
-
 void
-site_meeting_pass(site_meeting *self, const char *name, const char *argument)
+site_meeting_init(site_meeting *self, const command *cmd)
 {
-    const size_t i = find_word(self, name);
-
-    self->words[i] = name;
-    self->words[i + 1] = argument;
-    self->word_count += i == self->word_count ? 2 : 0;
+    *self = (site_meeting){ .cmd = cmd };
+    node_request_init(&self->node);
 }
 
-const char *
-site_meeting_argument(const site_meeting *self, const char *name)
-{
-    const size_t i = find_word(self, name);
-
-    return i < self->word_count ? self->words[i + 1] : NULL;
-}
-
-static const command_option *
-row_of(const command *cmd, int opt)
-{
-    const command_option *row = cmd->options;
-
-    while (row->code != opt)
-        row++;
-    return row;
-}
-
-/* A mistake must show before a ticket is used. */
-static int
-take_for_node(site_meeting *self, int opt, int argc, char **argv)
-{
-    const command_option *row = row_of(self->cmd, opt);
-    const char *argument = row->argument != NULL ? optarg : NULL;
-    const int next = optind;
-
-    if ((opt < OPTION_NODE_LISTEN || opt >= OPTION_NODE_END) && !site_take(&self->site, opt, optarg) &&
-        !saving_take(self->cmd, &self->saving, opt, optarg))
-        return 0;
-    if (opt == OPTION_NODE_LISTEN)
-        self->meeting.listen = optarg;
-    if (opt == OPTION_NODE_LOG_LEVEL)
-        log_level_of(self->cmd, optarg);
-    if (opt == OPTION_NODE_WEB)
-        web_page_take(&(web_page){ 0 }, self->cmd, argc, argv);
-    site_meeting_pass(self, row->name, optind > next ? argv[next] : argument);
-    return 1;
-}
-
+/* A mistake in an option for the node must show before a ticket is used. */
 int
 site_meeting_take(site_meeting *self, int opt, int argc, char **argv)
 {
@@ -97,53 +43,51 @@ site_meeting_take(site_meeting *self, int opt, int argc, char **argv)
     case OPTION_SITE_INTO:
         self->into = optarg;
         return 1;
+    case OPTION_NODE_WEB:
+        web_page_take(&self->node.page, self->cmd, argc, argv);
+        return 1;
     default:
-        return take_for_node(self, opt, argc, argv);
+        return node_request_take(&self->node, self->cmd, opt, optarg);
     }
 }
 
 /* A consent holds only for the run for which it was given. */
 static int
-is_lasting(const char *name)
+is_lasting(int opt)
 {
-    return strcmp(name, "allow-unmasked") != 0 && strcmp(name, "dry-run") != 0 && strcmp(name, "start") != 0 &&
-           strcmp(name, "json") != 0;
+    return opt != OPTION_ALLOW_UNMASKED && opt != OPTION_DRY_RUN && opt != OPTION_START && opt != OPTION_NODE_JSON;
 }
 
 void
-site_meeting_default(site_meeting *self, const char *name, const char *argument)
+site_meeting_inherit(site_meeting *self, const json_t *options)
 {
-    const command_option *row = self->cmd->options;
+    for (const command_option *row = self->cmd->options; row->name != NULL; row++) {
+        const json_t *earlier = json_object_get(options, row->name);
 
-    while (row->name != NULL && (command_row_is_group(row) || strcmp(row->name, name) != 0))
-        row++;
-    if (row->name == NULL || !is_lasting(name) || find_word(self, name) < self->word_count)
-        return;
-    optarg = (char *)argument;
-    if (row->code == OPTION_NODE_WEB)
-        site_meeting_pass(self, name, argument);
-    else if ((argument != NULL) == (row->argument != NULL))
-        take_for_node(self, row->code, 0, NULL);
+        if (json_is_string(earlier) && is_lasting(row->code) && node_request_argument(&self->node, row->code) == NULL)
+            node_request_take(&self->node, self->cmd, row->code, json_string_value(earlier));
+    }
 }
 
 static json_t *
-lasting_options(const site_meeting *self)
+lasting_options(site_meeting *self)
 {
     json_t *options = json_object();
+    const char *argument;
 
-    for (size_t i = 0; i < self->word_count; i += 2)
-        if (is_lasting(self->words[i]))
-            json_object_set_new(options, self->words[i], json_text(self->words[i + 1]));
+    for (const command_option *row = node_options; row->name != NULL; row++)
+        if (is_lasting(row->code) && (argument = node_request_argument(&self->node, row->code)) != NULL)
+            json_object_set_new(options, row->name, json_text(argument));
     return options;
 }
 
 void
-site_meeting_expect_no_node(const site_meeting *self)
+site_meeting_expect_no_node(site_meeting *self)
 {
-    for (size_t i = 0; i < self->word_count; i += 2)
-        if (strcmp(self->words[i], "listen") != 0)
+    for (const command_option *row = node_options; row->name != NULL; row++)
+        if (row->code != OPTION_NODE_LISTEN && node_request_argument(&self->node, row->code) != NULL)
             exit(command_usage_error(
-                self->cmd, "--%s does nothing without a table, because no node runs: expected FILE", self->words[i]));
+                self->cmd, "--%s does nothing without a table, because no node runs: expected FILE", row->name));
 }
 
 /* ---- the meeting */
@@ -180,20 +124,21 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
     p2p_meeting *m = &self->meeting;
     p2p_status st;
 
-    saving_check(self->cmd, &self->saving);
+    saving_check(self->cmd, &self->node.saving);
     self->review.cmd = self->cmd;
-    self->review.site = &self->site;
+    self->review.site = &self->node.site;
     self->review.has_terminal = !self->yes && dialogue_open(stdin_is_used);
     if (!self->yes && !self->review.has_terminal)
         exit(command_usage_error(self->cmd, "there is no terminal for the questions: expected one, or --yes"));
-    st = saving_prepare(&self->saving, &(p2p_node_config){ 0 });
-    saving_clear(&self->saving);
+    st = saving_prepare(&self->node.saving, &(p2p_node_config){ 0 });
+    saving_clear(&self->node.saving);
     signals_watch_once();
     signals_ignore_broken_pipes(); /* a script may read only the first tickets */
     if (st != P2P_OK)
         exit(command_failure(self->cmd, st));
     self->review.folder = self->folder.path;
     m->size = sizeof *m;
+    m->listen = self->node.listen;
     m->identity = &self->identity;
     m->agree = agree;
     m->on_wait = on_wait;
@@ -214,7 +159,7 @@ site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
 
 /* A failed meeting writes nothing, so it cannot cost the key of an earlier swarm. */
 static p2p_status
-write_folder(const site_meeting *self, const p2p_swarm *swarm)
+write_folder(site_meeting *self, const p2p_swarm *swarm)
 {
     const char *name = self->meeting.name != NULL ? self->meeting.name : "site";
     p2p_status st = self->previous != NULL
@@ -241,56 +186,42 @@ site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status)
 /* ---- after the meeting */
 
 static void
-print_restart(const site_meeting *self)
+print_restart(site_meeting *self)
 {
+    node_request *node = &self->node;
+
     fprintf(stderr, "p2popt %s: to %s this site: p2popt node", self->cmd->name,
-            self->site.dry_run ? "start" : "restart");
-    for (size_t i = 0; i < self->word_count; i += 2)
-        if (self->words[i + 1] != NULL)
-            fprintf(stderr, " --%s %s", self->words[i], shell_quoted(self->words[i + 1]).s);
-        else if (strcmp(self->words[i], "dry-run") != 0)
-            fprintf(stderr, " --%s", self->words[i]);
-    plugin_print_options(stderr);
-    fputs(self->saving.folder != NULL ? " --resume-if-any\n" : "\n", stderr);
-}
+            node->site.dry_run ? "start" : "restart");
+    for (const command_option *row = node_options; row->name != NULL; row++) {
+        const char *argument = node_request_argument(node, row->code);
 
-/* The node reads a command line, so it behaves exactly as after a restart. */
-static int
-call_node(const site_meeting *self)
-{
-    char names[NODE_WORDS / 2][32], *argv[NODE_WORDS + 2] = { (char[]){ "node" } };
-    int argc = 1;
-
-    for (size_t i = 0; i < self->word_count; i += 2) {
-        snprintf(names[i / 2], sizeof *names, "--%s", self->words[i]);
-        argv[argc++] = names[i / 2];
-        if (self->words[i + 1] != NULL)
-            argv[argc++] = (char *)self->words[i + 1];
+        if (argument == NULL || row->code == OPTION_DRY_RUN)
+            continue;
+        fprintf(stderr, " --%s", row->name);
+        if (row->argument != NULL)
+            fprintf(stderr, "%c%s", command_row_needs_argument(row) ? ' ' : '=', shell_quoted(argument).s);
     }
-    optind = 0; /* getopt starts again */
-    return node_command.run(argc, argv);
+    plugin_print_options(stderr);
+    fputs(node->saving.folder != NULL ? " --resume-if-any\n" : "\n", stderr);
 }
 
 int
 site_meeting_run_node(site_meeting *self)
 {
-    char descriptor[16];
+    node_request *node = &self->node;
 
-    site_meeting_pass(self, "swarm", self->folder.description);
-    site_meeting_pass(self, "certificate", self->folder.certificate);
-    site_meeting_pass(self, "output", self->folder.path);
-    if (self->site.allow_unmasked)
-        site_meeting_pass(self, "allow-unmasked", NULL);
-    if (site_meeting_argument(self, "control") == NULL && control_socket_is_possible(self->folder.control))
-        site_meeting_pass(self, "control", self->folder.control);
+    node->description = self->folder.description;
+    node->certificate = self->folder.certificate;
+    node->output = self->folder.path;
+    if (node->control == NULL && control_socket_is_possible(self->folder.control))
+        node->control = self->folder.control;
+    if (self->meeting.listen_fd > 0)
+        node->listen_fd = self->meeting.listen_fd;
     print_restart(self);
     if (signals_stopped()) /* while the last messages of the meeting were on their way */
         return command_failure(self->cmd, p2p_fail(P2P_EUSER, "stopped before the node has started"));
     progress_postpone();
-    snprintf(descriptor, sizeof descriptor, "%d", self->meeting.listen_fd);
-    if (self->meeting.listen_fd > 0)
-        site_meeting_pass(self, "listen-fd", descriptor);
-    return call_node(self);
+    return node_command_run(node);
 }
 
 int

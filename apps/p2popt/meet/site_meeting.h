@@ -2,29 +2,12 @@
 #ifndef SITE_MEETING_H
 #define SITE_MEETING_H
 
-#include "common/saving_arguments.h"
 #include "meet/offer_review.h"
 #include "meet/site_folder.h"
+#include "operate/node_request.h"
 #include "run/failed_sites.h"
-#include "web/web_page.h"
 
-enum {
-    OPTION_SITE_NAME = 700,
-    OPTION_SITE_HOST,
-    OPTION_SITE_YES,
-    OPTION_SITE_OUTPUT,
-    OPTION_SITE_INTO,
-    /* The node gets the following ones. */
-    OPTION_NODE_LISTEN,
-    OPTION_NODE_WEB,
-    OPTION_NODE_CONTROL,
-    OPTION_NODE_METRICS,
-    OPTION_NODE_MISSING,
-    OPTION_NODE_JSON,
-    OPTION_NODE_LOG,
-    OPTION_NODE_LOG_LEVEL,
-    OPTION_NODE_END
-};
+enum { OPTION_SITE_NAME = 700, OPTION_SITE_HOST, OPTION_SITE_YES, OPTION_SITE_OUTPUT, OPTION_SITE_INTO };
 
 /* clang-format off */
 #define MEETING_OPTIONS(into, yes, json) \
@@ -40,20 +23,17 @@ enum {
     { "host", OPTION_SITE_HOST, "HOST[:PORT]|nat", "where the others reach this site [the relay, or a guess]" }, \
     { "listen", OPTION_NODE_LISTEN, "ENDPOINT", "endpoint to bind [that of --host]" }, \
     { "control", OPTION_NODE_CONTROL, "FILE", "socket for p2popt status, stop and admit, for this user only" }, \
-    { "metrics-listen", OPTION_NODE_METRICS, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" }, \
+    { "metrics-listen", OPTION_NODE_METRICS_LISTEN, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" }, \
     OPTION_GROUP(GROUP_FAILURES), \
     { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder for checkpoints" }, \
     { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0: only at the end [1000]" }, \
-    ALLOW_MISSING_OPTION(OPTION_NODE_MISSING), \
+    ALLOW_MISSING_OPTION(OPTION_NODE_ALLOW_MISSING), \
     OPTION_GROUP(GROUP_OUTPUT), \
     { "json", OPTION_NODE_JSON, NULL, json }, \
     { "log", OPTION_NODE_LOG, "FILE", "log file of the node instead of standard error; SIGHUP reopens it" }, \
     { "log-level", OPTION_NODE_LOG_LEVEL, "error|warning|notice|debug", "least important messages of the node [notice]" }
 /* clang-format on */
 
-enum { NODE_WORDS = 64 };
-
-/** Set cmd, and zero the rest. */
 typedef struct {
     const command *cmd;
     const char *output;
@@ -63,24 +43,18 @@ typedef struct {
     p2p_meeting meeting; /* its user is this struct */
     p2p_identity identity;
     site_folder folder;
-    site_arguments site;
-    saving_arguments saving;
     offer_review review;
-    const char *words[NODE_WORDS]; /* options for the node: pairs of a name and an argument or NULL */
-    size_t word_count;
+    node_request node;
 } site_meeting;
 
+void site_meeting_init(site_meeting *self, const command *cmd);
 /** Returns 1 if the option is one of MEETING_OPTIONS. A wrong argument ends the process. */
 int site_meeting_take(site_meeting *self, int opt, int argc, char **argv);
 /** Call this if the site has no table. An option for the node then ends the process. */
-void site_meeting_expect_no_node(const site_meeting *self);
+void site_meeting_expect_no_node(site_meeting *self);
 
-/** Take an option of an earlier command for the node, unless it is given again. The texts are borrowed. */
-void site_meeting_default(site_meeting *self, const char *name, const char *argument);
-/** Give the node an option, in place of an earlier one with this name. The texts are borrowed. */
-void site_meeting_pass(site_meeting *self, const char *name, const char *argument);
-/** The argument of an option for the node, or NULL. */
-const char *site_meeting_argument(const site_meeting *self, const char *name);
+/** Take the options of an earlier command for the node, unless they are given again. The texts are borrowed. */
+void site_meeting_inherit(site_meeting *self, const json_t *options);
 
 /** Check the options and set the common callbacks. An error ends the process. */
 void site_meeting_open(site_meeting *self, int stdin_is_used);

@@ -1,4 +1,6 @@
 /* p2popt node: one node of a swarm, from the swarm's description and the node's own certificate. */
+#include "operate/node_command.h"
+
 #include "commands.h"
 #include "common/certificate.h"
 #include "common/data_file.h"
@@ -13,7 +15,6 @@
 #include "operate/log_level.h"
 #include "operate/metrics_server.h"
 #include "operate/node_health.h"
-#include "operate/node_request.h"
 #include "operate/node_results.h"
 #include "operate/node_validation.h"
 #include "operate/service_notify.h"
@@ -33,12 +34,11 @@
 #include <unistd.h>
 
 typedef struct {
-    node_request request;
+    node_request *request;
     p2p_swarm *swarm;
     failed_sites failed;
     control_socket *socket;
     metrics_server *server;
-    web_page page;
     swarm_poll *poll;
     node_validation validation;
     output_file metrics;
@@ -47,7 +47,8 @@ typedef struct {
     last_model model;
     node_estimate estimate; /* for the model file */
     int advised, gives_up;
-    int missed; /* a tolerance was set and not met, or a launched run is incomplete */
+    int replaces; /* an earlier result need not be kept */
+    int missed;   /* a tolerance was set and not met, or a launched run is incomplete */
 } node_run;
 
 static p2p_node *volatile running;
@@ -59,9 +60,9 @@ static void
 end_while_reading(const node_run *run)
 {
     static const char line[] = "p2popt node: stopped before the first round: there are no results\n";
-    const p2p_report end = { .size = sizeof end, .rank = run->request.rank, .end = P2P_END_STOPPED };
-    const int told = run->request.report_fd >= 0 ? report_pipe_report(run->request.report_fd, &end)
-                                                 : write(STDERR_FILENO, line, sizeof line - 1) > 0;
+    const p2p_report end = { .size = sizeof end, .rank = run->request->rank, .end = P2P_END_STOPPED };
+    const int told = run->request->report_fd >= 0 ? report_pipe_report(run->request->report_fd, &end)
+                                                  : write(STDERR_FILENO, line, sizeof line - 1) > 0;
 
     unlink(run->metrics.part);
     _exit(json_print_stopped() && told && !run->missed ? EXIT_OK : EXIT_RUN);
@@ -107,7 +108,7 @@ write_metrics(node_run *run, const p2p_report *r)
     p2p_health health = { .size = sizeof health };
     json_t *line;
 
-    if (run->metrics.stream == NULL && !run->page.wanted)
+    if (run->metrics.stream == NULL && !run->request->page.wanted)
         return;
     p2p_node_health(running, &health, NULL, 0);
     line =
@@ -125,7 +126,7 @@ write_metrics(node_run *run, const p2p_report *r)
     }
     if (p2p_swarm_unmasked(run->swarm) == NULL)
         keep_pooled_values(line, &health);
-    dashboard_point(run->page.board, line);
+    dashboard_point(run->request->page.board, line);
 }
 
 /* The status is a text for people. The last report also announces the end of the service. */
@@ -143,11 +144,11 @@ notify_manager(const p2p_report *r)
 static void
 stop_if_incomplete(node_run *run, const p2p_report *r)
 {
-    if (!run->request.is_launched || run->request.allow_missing || run->gives_up || r->end != P2P_END_NONE ||
+    if (!run->request->is_launched || run->request->allow_missing || run->gives_up || r->end != P2P_END_NONE ||
         failed_sites_missing(&run->failed, r->round) <= p2p_swarm_tolerated(run->swarm) ||
         strtod(p2p_swarm_get(run->swarm, "return-timeout"), NULL) > 0)
         return;
-    if (!run->request.is_quiet)
+    if (!run->request->is_quiet)
         fputs("p2popt node: a rank has failed, so all ranks stop; --allow-missing continues without it\n", stderr);
     run->gives_up = 1;
     p2p_node_stop(running);
@@ -165,14 +166,14 @@ on_report(void *user, const p2p_report *r)
         run->shares[k] = r->shares[k];
     failed_sites_take(&run->failed, r);
     write_metrics(run, r);
-    if (run->request.report_fd >= 0) {
-        if (!report_pipe_report(run->request.report_fd, r))
+    if (run->request->report_fd >= 0) {
+        if (!report_pipe_report(run->request->report_fd, r))
             p2p_node_stop(running); /* the parent process has ended */
         return;
     }
     notify_manager(r);
     stop_if_incomplete(run, r);
-    if (run->request.is_quiet)
+    if (run->request->is_quiet)
         return;
     fprintf(stderr, "%sround %u", log_file_time(time), (unsigned)r->round);
     if (!isnan(r->value))
@@ -189,18 +190,18 @@ on_round(void *user, uint32_t round)
 {
     node_run *run = user;
 
-    if (run->request.kill_after > 0 && round >= run->request.kill_after)
+    if (run->request->kill_after > 0 && round >= run->request->kill_after)
         signals_die(SIGKILL);
     has_rounds = 1;
     service_works();
-    if (run->request.output != NULL) {
+    if (run->request->output != NULL) {
         const p2p_view x = p2p_node_solution(running);
 
         last_model_take(&run->model, x, x.type, round);
     }
-    if (run->request.report_fd >= 0 || p2p_node_data(running) == NULL)
+    if (run->request->report_fd >= 0 || p2p_node_data(running) == NULL)
         return;
-    if (!run->advised && !run->request.is_quiet)
+    if (!run->advised && !run->request->is_quiet)
         data_file_advise(p2p_node_data(running), p2p_swarm_get(run->swarm, "data"),
                          p2p_swarm_get(run->swarm, "problem"));
     run->advised = 1;
@@ -214,15 +215,15 @@ on_log(void *user, int level, size_t rank, const char *line)
     node_run *run = user;
     char time[LOG_TIME], shorter[1024];
 
-    if (level > run->request.log_level)
+    if (level > run->request->log_level)
         return;
-    if (run->request.log == NULL && !run->request.json && strncmp(line, parameters, strlen(parameters)) == 0) {
+    if (run->request->log == NULL && !run->request->json && strncmp(line, parameters, strlen(parameters)) == 0) {
         run_shorten_numbers(line, shorter, sizeof shorter);
         line = shorter;
     }
-    dashboard_log(run->page.board, level, rank, line);
-    if (run->request.report_fd >= 0)
-        report_pipe_log(run->request.report_fd, level, line);
+    dashboard_log(run->request->page.board, level, rank, line);
+    if (run->request->report_fd >= 0)
+        report_pipe_log(run->request->report_fd, level, line);
     else
         fprintf(stderr, "%s%s: %s: %s\n", log_file_time(time), p2p_swarm_label(run->swarm, rank).s,
                 log_level_name(level), line);
@@ -247,9 +248,9 @@ on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
 
     if (has_rounds) /* a node that waits for other sites does not hang */
         service_works();
-    dashboard_health(run->page.board, health, neighbours);
-    if (run->request.report_health)
-        report_pipe_health(run->request.report_fd, health, neighbours);
+    dashboard_health(run->request->page.board, health, neighbours);
+    if (run->request->report_health)
+        report_pipe_health(run->request->report_fd, health, neighbours);
 }
 
 static p2p_status
@@ -264,42 +265,42 @@ static p2p_status
 open_folders(node_run *run)
 {
     const p2p_status st =
-        folders_lock(run->request.output, run->request.report_fd < 0 ? run->request.saving.folder : NULL,
-                     (long long)run->request.rank);
+        folders_lock(run->request->output, run->request->report_fd < 0 ? run->request->saving.folder : NULL,
+                     (long long)run->request->rank);
     char name[64];
 
-    if (st != P2P_OK || run->request.output == NULL)
+    if (st != P2P_OK || run->request->output == NULL)
         return st;
-    snprintf(name, sizeof name, "node-%zu.jsonl", run->request.rank);
-    return output_begin(&run->metrics, run->request.output, name);
+    snprintf(name, sizeof name, "node-%zu.jsonl", run->request->rank);
+    return output_begin(&run->metrics, run->request->output, name);
 }
 
 /* A node that is stopped before its first round sends no report. p2popt run must know that it has not failed. */
 static void
 report_early_end(const node_run *run)
 {
-    const p2p_report end = { .size = sizeof end, .rank = run->request.rank, .end = p2p_node_end(running) };
+    const p2p_report end = { .size = sizeof end, .rank = run->request->rank, .end = p2p_node_end(running) };
 
-    if (run->request.report_fd >= 0 && run->last.end == P2P_END_NONE)
-        report_pipe_report(run->request.report_fd, &end);
+    if (run->request->report_fd >= 0 && run->last.end == P2P_END_NONE)
+        report_pipe_report(run->request->report_fd, &end);
 }
 
 /* The services that report the state of the node. */
 static p2p_status
 open_services(node_run *run, p2p_node *node)
 {
-    const controlled_node subject = { node, run->swarm, run->request.rank, run->request.description,
+    const controlled_node subject = { node, run->swarm, run->request->rank, run->request->description,
                                       p2p_swarm_tolerated(run->swarm) > 0 };
     char where[96], line[160];
     p2p_status st = P2P_OK;
 
-    if (run->request.control != NULL)
-        st = control_socket_new(&run->socket, subject, run->request.control);
-    if (st != P2P_OK || run->request.metrics_listen == NULL)
+    if (run->request->control != NULL)
+        st = control_socket_new(&run->socket, subject, run->request->control);
+    if (st != P2P_OK || run->request->metrics_listen == NULL)
         return st;
-    if ((st = metrics_server_new(&run->server, node, run->request.metrics_listen, where, sizeof where)) == P2P_OK) {
+    if ((st = metrics_server_new(&run->server, node, run->request->metrics_listen, where, sizeof where)) == P2P_OK) {
         snprintf(line, sizeof line, "metrics at http://%s/metrics", where);
-        on_log(run, 2, run->request.rank, line);
+        on_log(run, 2, run->request->rank, line);
     }
     return st;
 }
@@ -308,17 +309,18 @@ static p2p_status
 open_page(node_run *run, p2p_node *node, const p2p_identity *identity)
 {
     const dashboard_subject subject = {
-        .command = "node", .swarm = run->swarm, .rank = run->request.rank, .attack = run->request.byzantine
+        .command = "node", .swarm = run->swarm, .rank = run->request->rank, .attack = run->request->byzantine
     };
-    const p2p_status st = web_page_open(&run->page, &subject, on_button, node);
+    const p2p_status st = web_page_open(&run->request->page, &subject, on_button, node);
 
-    return st == P2P_OK ? swarm_poll_new(&run->poll, run->swarm, identity, subject.rank, run->page.board) : st;
+    return st == P2P_OK ? swarm_poll_new(&run->poll, run->swarm, identity, subject.rank, run->request->page.board)
+                        : st;
 }
 
 static p2p_status
 open_swarm(node_run *run)
 {
-    node_request *request = &run->request;
+    node_request *request = run->request;
     const p2p_status st = request->is_launched ? node_launch_start(&request->launch, &run->swarm, &request->output)
                                                : p2p_swarm_read(&run->swarm, request->description);
 
@@ -333,7 +335,7 @@ open_swarm(node_run *run)
 static p2p_status
 find_place(node_run *run, p2p_node_config *config, p2p_identity *identity)
 {
-    node_request *request = &run->request;
+    node_request *request = run->request;
     p2p_status st = request->certificate != NULL ? certificate_read(request->certificate, identity) : P2P_OK;
 
     if (st == P2P_OK && request->certificate != NULL)
@@ -354,16 +356,16 @@ static p2p_status
 run_node(node_run *run)
 {
     p2p_node_config config = { .size = sizeof config,
-                               .listen = run->request.listen,
-                               .listen_fd = run->request.listen_fd,
-                               .report_every = run->request.report_every,
+                               .listen = run->request->listen,
+                               .listen_fd = run->request->listen_fd,
+                               .report_every = run->request->report_every,
                                .on_report = on_report,
                                .on_log = on_log,
                                .on_ask = on_ask,
                                .on_round = on_round,
                                .on_health = on_health,
                                .user = run,
-                               .values = run->request.report_fd < 0 };
+                               .values = run->request->report_fd < 0 };
     p2p_identity identity;
     p2p_node *node = NULL;
     p2p_status st;
@@ -371,12 +373,12 @@ run_node(node_run *run)
     if ((st = open_swarm(run)) != P2P_OK)
         return st;
     config.swarm = run->swarm;
-    run->missed = node_has_tolerance(run->swarm) || run->request.is_launched;
+    run->missed = node_has_tolerance(run->swarm) || run->request->is_launched;
     if ((st = find_place(run, &config, &identity)) == P2P_OK)
-        st = saving_prepare(&run->request.saving, &config);
-    site_prepare(&run->request.site, run->request.output, &config);
+        st = saving_prepare(&run->request->saving, &config);
+    site_prepare(&run->request->site, run->request->output, &config);
     reading = run;
-    signals_catch(run->request.report_fd >= 0 || run->request.is_launched ? on_signal_of_run : on_signal);
+    signals_catch(run->request->report_fd >= 0 || run->request->is_launched ? on_signal_of_run : on_signal);
     signals_ignore_broken_pipes();
     if (st == P2P_OK && (st = open_folders(run)) == P2P_OK && config.values)
         st = node_validation_open(&run->validation, run->swarm);
@@ -387,10 +389,10 @@ run_node(node_run *run)
     reading = NULL;
     if (st == P2P_OK)
         st = open_services(run, node);
-    if (st == P2P_OK && run->page.wanted)
+    if (st == P2P_OK && run->request->page.wanted)
         st = open_page(run, node, config.identity);
     p2p_identity_clear(&identity);
-    p2p_identity_clear(&run->request.launch.place.identity);
+    p2p_identity_clear(&run->request->launch.place.identity);
     if (st == P2P_OK)
         st = p2p_node_run(node);
     return st;
@@ -399,11 +401,11 @@ run_node(node_run *run)
 static int
 report_failure(const node_run *run, p2p_status st)
 {
-    if (run->request.report_fd >= 0) {
-        report_pipe_failure(run->request.report_fd, st, p2p_last_error());
+    if (run->request->report_fd >= 0) {
+        report_pipe_failure(run->request->report_fd, st, p2p_last_error());
         return EXIT_RUN;
     }
-    dashboard_log(run->page.board, 0, NO_RANK, p2p_last_error());
+    dashboard_log(run->request->page.board, 0, NO_RANK, p2p_last_error());
     log_file_failure(node_command.name, p2p_last_error());
     return command_failure(&node_command, st);
 }
@@ -417,14 +419,14 @@ write_results(node_run *run, const node_outcome *outcome)
     int status = EXIT_OK;
     p2p_status st;
 
-    if (run->request.output == NULL || x.data == NULL)
+    if (run->request->output == NULL || x.data == NULL)
         return EXIT_OK;
-    if (!run->request.replaces && (st = earlier_result_keep(run->request.output, run->request.rank)) != P2P_OK)
+    if (!run->replaces && (st = earlier_result_keep(run->request->output, run->request->rank)) != P2P_OK)
         status = report_failure(run, st);
-    snprintf(path, sizeof path, "%s/node-%zu.npy", run->request.output, run->request.rank);
+    snprintf(path, sizeof path, "%s/node-%zu.npy", run->request->output, run->request->rank);
     if ((st = output_commit_with(&run->metrics, &(p2p_array){ (void *)x.data, x.dim, 1, 1, x.type }, path)) != P2P_OK)
         status = report_failure(run, st);
-    if ((st = node_model_write(outcome, run->request.output)) != P2P_OK)
+    if ((st = node_model_write(outcome, run->request->output)) != P2P_OK)
         status = report_failure(run, st);
     return status;
 }
@@ -432,20 +434,20 @@ write_results(node_run *run, const node_outcome *outcome)
 static void
 print_results(const node_run *run, const node_outcome *outcome, p2p_status st, int has_files)
 {
-    const unsigned rank = (unsigned)run->request.rank;
+    const unsigned rank = (unsigned)run->request->rank;
 
-    node_model_explain(outcome, run->request.json ? stderr : stdout);
-    if (run->request.json)
+    node_model_explain(outcome, run->request->json ? stderr : stdout);
+    if (run->request->json)
         node_print_json(outcome, rank);
     else if (st == P2P_OK)
         node_print_summary(outcome);
-    if (!run->request.json && has_files)
-        terminal_line(stdout, "results in %s: model.json, node-%u.jsonl, node-%u.npy", run->request.output, rank,
+    if (!run->request->json && has_files)
+        terminal_line(stdout, "results in %s: model.json, node-%u.jsonl, node-%u.npy", run->request->output, rank,
                       rank);
-    if (!run->request.json && st == P2P_OK)
+    if (!run->request->json && st == P2P_OK)
         node_model_print(outcome, stdout);
     site_shares_warn(&outcome->shares, node_command.name);
-    failed_sites_print(&run->failed, run->swarm, run->request.json ? stderr : stdout);
+    failed_sites_print(&run->failed, run->swarm, run->request->json ? stderr : stdout);
 }
 
 /* Write and print the results, and return the exit status. */
@@ -458,11 +460,11 @@ conclude(node_run *run, p2p_status st)
     node_outcome outcome = {
         running, run->swarm, &run->last, &run->failed, node_reached(running, run->swarm), .estimate = estimate
     };
-    const uint32_t rank = (uint32_t)run->request.rank;
+    const uint32_t rank = (uint32_t)run->request->rank;
     int written;
 
     outcome.shares = (site_shares){ .aggregator = run->swarm != NULL ? p2p_swarm_get(run->swarm, "aggregator") : NULL,
-                                    .attack = run->request.byzantine,
+                                    .attack = run->request->byzantine,
                                     .of = run->last.shares,
                                     .count = run->last.share_count,
                                     .observer = &rank,
@@ -472,17 +474,18 @@ conclude(node_run *run, p2p_status st)
     failure = failure != EXIT_OK ? failure : written;
     if (st == P2P_OK)
         report_early_end(run);
-    if (run->request.report_fd >= 0)
+    if (run->request->report_fd >= 0)
         return failure;
     /* A launcher takes status 0 for a complete job, and would not restart it. */
-    run->missed = outcome.reached == 0 || (run->request.is_launched && p2p_node_end(running) == P2P_END_STOPPED);
-    if (!run->request.is_quiet || run->request.json)
-        print_results(run, &outcome, st, run->request.output != NULL && outcome.x.data != NULL && written == EXIT_OK);
+    run->missed = outcome.reached == 0 || (run->request->is_launched && p2p_node_end(running) == P2P_END_STOPPED);
+    if (!run->request->is_quiet || run->request->json)
+        print_results(run, &outcome, st,
+                      run->request->output != NULL && outcome.x.data != NULL && written == EXIT_OK);
     if (command_flush(&node_command) != EXIT_OK)
         return EXIT_RUN;
     return failure != EXIT_OK
                ? failure
-               : failed_sites_status(&run->failed, run->swarm, run->request.allow_missing, run->missed);
+               : failed_sites_status(&run->failed, run->swarm, run->request->allow_missing, run->missed);
 }
 
 static void
@@ -492,15 +495,15 @@ close_node(node_run *run)
 
     output_abandon(&run->metrics);
     swarm_poll_destroy(&run->poll);
-    web_page_close(&run->page, run_end_name(p2p_node_end(node)));
+    web_page_close(&run->request->page, run_end_name(p2p_node_end(node)));
     metrics_server_destroy(&run->server);
     control_socket_destroy(&run->socket);
     running = NULL;
     p2p_node_destroy(&node);
-    saving_clear(&run->request.saving);
+    saving_clear(&run->request->saving);
     node_validation_clear(&run->validation);
     p2p_swarm_destroy(&run->swarm);
-    node_launch_close(&run->request.launch);
+    node_launch_close(&run->request->launch);
     failed_sites_clear(&run->failed);
     free(run->shares);
     last_model_clear(&run->model);
@@ -511,11 +514,11 @@ dry_run(node_run *run)
 {
     p2p_node_config config = { .size = sizeof config };
     p2p_identity identity;
-    p2p_status st = p2p_swarm_read(&run->swarm, run->request.description);
+    p2p_status st = p2p_swarm_read(&run->swarm, run->request->description);
 
     config.swarm = run->swarm;
     if (st == P2P_OK && (st = find_place(run, &config, &identity)) == P2P_OK) {
-        site_prepare(&run->request.site, run->request.output, &config);
+        site_prepare(&run->request->site, run->request->output, &config);
         st = site_dry_run(&config);
     }
     p2p_identity_clear(&identity);
@@ -527,22 +530,33 @@ real_run(node_run *run)
 {
     p2p_status st;
 
-    if (run->request.report_fd >= 0 || run->request.is_quiet)
+    if (run->request->report_fd >= 0 || run->request->is_quiet)
         progress_quiet();
-    st = run->request.log != NULL ? log_file_open(run->request.log) : P2P_OK;
+    st = run->request->log != NULL ? log_file_open(run->request->log) : P2P_OK;
     return conclude(run, st == P2P_OK ? run_node(run) : st);
+}
+
+int
+node_command_run(node_request *request)
+{
+    node_run run = { .request = request, .estimate = { .value = NAN }, .last = { .value = NAN, .residual = NAN } };
+    int status;
+
+    if (request->log_level < 0)
+        request->log_level = request->is_quiet ? 1 : 2;
+    run.replaces = command_is_forced() || saving_resumes(&request->saving);
+    status = request->site.dry_run ? dry_run(&run) : real_run(&run);
+    close_node(&run);
+    return status;
 }
 
 static int
 run(int argc, char **argv)
 {
-    node_run run = { .estimate = { .value = NAN }, .last = { .value = NAN, .residual = NAN } };
-    int status;
+    node_request request;
 
-    node_request_read(&run.request, &node_command, &run.page, argc, argv);
-    status = run.request.site.dry_run ? dry_run(&run) : real_run(&run);
-    close_node(&run);
-    return status;
+    node_request_read(&request, &node_command, argc, argv);
+    return node_command_run(&request);
 }
 
 const command node_command = {

@@ -8,134 +8,138 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    OPTION_SWARM = 256,
-    OPTION_RANK,
-    OPTION_CERTIFICATE,
-    OPTION_LISTEN,
-    OPTION_OUTPUT,
-    OPTION_REPORT_EVERY,
-    OPTION_JSON,
-    OPTION_ALLOW_MISSING,
-    OPTION_LOG,
-    OPTION_LOG_LEVEL,
-    OPTION_CONTROL,
-    OPTION_METRICS_LISTEN,
-    OPTION_WEB,
-    OPTION_BYZANTINE,
-    OPTION_KILL_AFTER,
-    OPTION_REPORT_HEALTH,
-    OPTION_LISTEN_FD,
-    OPTION_REPORT_FD
-};
-
 const command_option node_options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "swarm", OPTION_SWARM, "FILE", "the swarm description (required without a launcher)" },
-    { "rank", OPTION_RANK, "I", "rank of this node, from 0 [the node that has the key of --certificate]" },
-    { "certificate", OPTION_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
-    { "output", OPTION_OUTPUT, "DIR", "folder for model.json, node-I.npy and node-I.jsonl" },
+    { "swarm", OPTION_NODE_SWARM, "FILE", "the swarm description (required without a launcher)" },
+    { "rank", OPTION_NODE_RANK, "I", "rank of this node, from 0 [the node that has the key of --certificate]" },
+    { "certificate", OPTION_NODE_CERTIFICATE, "FILE", "the node's key pair (if and only if security is curve)" },
+    { "output", OPTION_NODE_OUTPUT, "DIR", "folder for model.json, node-I.npy and node-I.jsonl" },
     FORCE_OPTION,
-    WEB_OPTION(OPTION_WEB),
+    WEB_OPTION(OPTION_NODE_WEB),
     START_OPTION,
     SITE_OPTIONS,
     OPTION_GROUP(GROUP_NETWORK),
-    { "listen", OPTION_LISTEN, "ENDPOINT", "endpoint to bind [from the description]" },
-    { "control", OPTION_CONTROL, "FILE", "socket for p2popt status, stop and admit, for this user only" },
-    { "metrics-listen", OPTION_METRICS_LISTEN, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" },
+    { "listen", OPTION_NODE_LISTEN, "ENDPOINT", "endpoint to bind [from the description]" },
+    { "control", OPTION_NODE_CONTROL, "FILE", "socket for p2popt status, stop and admit, for this user only" },
+    { "metrics-listen", OPTION_NODE_METRICS_LISTEN, "[ADDRESS:]PORT", "serve metrics to Prometheus [127.0.0.1]" },
     OPTION_GROUP(GROUP_FAILURES),
     SAVING_OPTIONS,
-    ALLOW_MISSING_OPTION(OPTION_ALLOW_MISSING),
+    ALLOW_MISSING_OPTION(OPTION_NODE_ALLOW_MISSING),
     OPTION_GROUP(GROUP_BYZANTINE),
-    { "byzantine", OPTION_BYZANTINE, "ATTACK[@NODES]", "run an attack at this node or the named nodes, for tests" },
+    { "byzantine", OPTION_NODE_BYZANTINE, "ATTACK[@NODES]",
+      "run an attack at this node or the named nodes, for tests" },
     OPTION_GROUP(GROUP_OUTPUT),
-    { "json", OPTION_JSON, NULL, "print one JSON object at the end, and nothing else, on standard output" },
-    { "report-every", OPTION_REPORT_EVERY, "N", "rounds between progress lines [from the description]" },
-    { "log", OPTION_LOG, "FILE", "log file instead of standard error; SIGHUP reopens it" },
-    { "log-level", OPTION_LOG_LEVEL, "error|warning|notice|debug", "least important messages in the log [notice]" },
+    { "json", OPTION_NODE_JSON, NULL, "print one JSON object at the end, and nothing else, on standard output" },
+    { "report-every", OPTION_NODE_REPORT_EVERY, "N", "rounds between progress lines [from the description]" },
+    { "log", OPTION_NODE_LOG, "FILE", "log file instead of standard error; SIGHUP reopens it" },
+    { "log-level", OPTION_NODE_LOG_LEVEL, "error|warning|notice|debug",
+      "least important messages in the log [notice]" },
     OPTION_GROUP("Set by p2popt run"),
-    { "listen-fd", OPTION_LISTEN_FD, "N", "descriptor of a listening socket to use" },
-    { "report-fd", OPTION_REPORT_FD, "N", "descriptor of a pipe for binary reports" },
-    { "report-health", OPTION_REPORT_HEALTH, NULL, "also write health records to that pipe" },
-    { "kill-after", OPTION_KILL_AFTER, "ROUND", "end by SIGKILL after this round" },
+    { "listen-fd", OPTION_NODE_LISTEN_FD, "N", "descriptor of a listening socket to use" },
+    { "report-fd", OPTION_NODE_REPORT_FD, "N", "descriptor of a pipe for binary reports" },
+    { "report-health", OPTION_NODE_REPORT_HEALTH, NULL, "also write health records to that pipe" },
+    { "kill-after", OPTION_NODE_KILL_AFTER, "ROUND", "end by SIGKILL after this round" },
     { NULL, 0, NULL, NULL },
 };
 
-/* The options that p2popt run sets. */
-static void
-take_option_of_run(node_request *self, const command *cmd, int opt)
+/* The place of an option that is kept as it is given. */
+typedef struct {
+    int code;
+    const char **text;
+    int *flag;
+} member;
+
+/* Another option gets the code 0. */
+static member
+member_of(node_request *self, int opt)
 {
+    const member members[] = {
+        { OPTION_NODE_SWARM, .text = &self->description },
+        { OPTION_NODE_CERTIFICATE, .text = &self->certificate },
+        { OPTION_NODE_OUTPUT, .text = &self->output },
+        { OPTION_NODE_WEB, .text = &self->page.address },
+        { OPTION_START, .text = &self->saving.start },
+        { OPTION_DRY_RUN, .flag = &self->site.dry_run },
+        { OPTION_LIMITS, .text = &self->site.limits },
+        { OPTION_ALLOW_RARE, .text = &self->site.allow_rare },
+        { OPTION_ALLOW_UNMASKED, .flag = &self->site.allow_unmasked },
+        { OPTION_RECORD, .text = &self->site.record },
+        { OPTION_NODE_LISTEN, .text = &self->listen },
+        { OPTION_NODE_CONTROL, .text = &self->control },
+        { OPTION_NODE_METRICS_LISTEN, .text = &self->metrics_listen },
+        { OPTION_CHECKPOINT, .text = &self->saving.folder },
+        { OPTION_CHECKPOINT_EVERY, .text = &self->given_every },
+        { OPTION_NODE_ALLOW_MISSING, .flag = &self->allow_missing },
+        { OPTION_NODE_BYZANTINE, .text = &self->byzantine },
+        { OPTION_NODE_JSON, .flag = &self->json },
+        { OPTION_NODE_LOG, .text = &self->log },
+        { OPTION_NODE_LOG_LEVEL, .text = &self->given_level },
+        { OPTION_NODE_REPORT_HEALTH, .flag = &self->report_health },
+    };
+
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+        if (members[i].code == opt)
+            return members[i];
+    return (member){ 0 };
+}
+
+void
+node_request_init(node_request *self)
+{
+    *self = (node_request){ .rank = NO_RANK, .saving = SAVING_DEFAULT, .log_level = -1, .report_fd = -1 };
+}
+
+int
+node_request_take(node_request *self, const command *cmd, int opt, const char *argument)
+{
+    const member place = member_of(self, opt);
+
+    if (place.text != NULL)
+        *place.text = argument;
+    if (place.flag != NULL)
+        *place.flag = 1;
     switch (opt) {
-    case OPTION_LISTEN_FD:
-        self->listen_fd = (int)command_integer(cmd, "listen-fd", optarg, 3, 1 << 20);
-        break;
-    case OPTION_REPORT_FD:
-        self->report_fd = (int)command_integer(cmd, "report-fd", optarg, 3, 1 << 20);
+    case OPTION_NODE_RANK:
+        self->rank = (size_t)command_integer(cmd, "rank", argument, 0, UINT32_MAX);
+        return 1;
+    case OPTION_NODE_WEB:
+        web_page_want(&self->page, cmd, argument);
+        return 1;
+    case OPTION_NODE_REPORT_EVERY:
+        self->report_every = (uint32_t)command_integer(cmd, "report-every", argument, 1, UINT32_MAX);
+        return 1;
+    case OPTION_NODE_LOG_LEVEL:
+        self->log_level = log_level_of(cmd, argument);
+        return 1;
+    case OPTION_NODE_LISTEN_FD:
+        self->listen_fd = (int)command_integer(cmd, "listen-fd", argument, 3, 1 << 20);
+        return 1;
+    case OPTION_NODE_REPORT_FD:
+        self->report_fd = (int)command_integer(cmd, "report-fd", argument, 3, 1 << 20);
         if (fcntl(self->report_fd, F_GETFD) < 0)
-            exit(command_usage_error(cmd, "--report-fd %s: expected an open descriptor", optarg));
-        break;
-    case OPTION_REPORT_HEALTH:
-        self->report_health = 1;
-        break;
-    case OPTION_KILL_AFTER:
-        self->kill_after = (uint32_t)command_integer(cmd, "kill-after", optarg, 1, UINT32_MAX);
-        break;
+            exit(command_usage_error(cmd, "--report-fd %s: expected an open descriptor", argument));
+        return 1;
+    case OPTION_NODE_KILL_AFTER:
+        self->kill_after = (uint32_t)command_integer(cmd, "kill-after", argument, 1, UINT32_MAX);
+        return 1;
     default:
-        saving_take(cmd, &self->saving, opt, optarg);
+        return saving_take(cmd, &self->saving, opt, argument) || place.code != 0;
     }
 }
 
-static void
-take_option(node_request *self, const command *cmd, int opt)
+const char *
+node_request_argument(node_request *self, int opt)
 {
-    switch (opt) {
-    case OPTION_SWARM:
-        self->description = optarg;
-        break;
-    case OPTION_RANK:
-        self->rank = (size_t)command_integer(cmd, "rank", optarg, 0, UINT32_MAX);
-        break;
-    case OPTION_CERTIFICATE:
-        self->certificate = optarg;
-        break;
-    case OPTION_LISTEN:
-        self->listen = optarg;
-        break;
-    case OPTION_OUTPUT:
-        self->output = optarg;
-        break;
-    case OPTION_REPORT_EVERY:
-        self->report_every = (uint32_t)command_integer(cmd, "report-every", optarg, 1, UINT32_MAX);
-        break;
-    case OPTION_JSON:
-        self->json = 1;
-        break;
-    case OPTION_ALLOW_MISSING:
-        self->allow_missing = 1;
-        break;
-    case OPTION_LOG:
-        self->log = optarg;
-        break;
-    case OPTION_LOG_LEVEL:
-        self->log_level = log_level_of(cmd, optarg);
-        break;
-    case OPTION_CONTROL:
-        self->control = optarg;
-        break;
-    case OPTION_METRICS_LISTEN:
-        self->metrics_listen = optarg;
-        break;
-    case OPTION_BYZANTINE:
-        self->byzantine = optarg;
-        break;
-    default:
-        take_option_of_run(self, cmd, opt);
-    }
+    const member place = member_of(self, opt);
+
+    if (place.text != NULL)
+        return *place.text;
+    return place.flag != NULL && *place.flag ? "" : NULL;
 }
 
 /* All ranks have the same command line, and their output often goes to one terminal or file. */
 static void
-take_launcher(node_request *self, web_page *page, int argc, char **argv)
+take_launcher(node_request *self, int argc, char **argv)
 {
     node_launch *launch = &self->launch;
 
@@ -151,7 +155,7 @@ take_launcher(node_request *self, web_page *page, int argc, char **argv)
     self->saving.folder = node_launch_path(launch, self->saving.folder);
     self->site.record = node_launch_path(launch, self->site.record);
     self->is_quiet = self->rank != 0 && self->log == NULL && self->log_level < 0;
-    page->wanted &= self->rank == 0;
+    self->page.wanted &= self->rank == 0;
 }
 
 static void
@@ -170,28 +174,25 @@ check_files(const node_request *self, int argc, char **argv)
 }
 
 void
-node_request_read(node_request *self, const command *node, web_page *page, int argc, char **argv)
+node_request_read(node_request *self, const command *node, int argc, char **argv)
 {
     const command *cmd = &self->launch.command;
     int opt;
 
-    *self = (node_request){ .rank = NO_RANK, .saving = SAVING_DEFAULT, .log_level = -1, .report_fd = -1 };
+    node_request_init(self);
     node_launch_open(&self->launch, node);
     while ((opt = command_next_option(cmd, argc, argv)) != -1)
-        if (opt == OPTION_WEB)
-            web_page_take(page, cmd, argc, argv);
-        else if (!site_take(&self->site, opt, optarg) && !node_launch_take(&self->launch, opt, optarg))
-            take_option(self, cmd, opt);
+        if (opt == OPTION_NODE_WEB)
+            web_page_take(&self->page, cmd, argc, argv);
+        else if (!node_request_take(self, cmd, opt, optarg))
+            node_launch_take(&self->launch, opt, optarg);
     if (self->site.dry_run && self->rank == NO_RANK && self->certificate == NULL)
         exit(command_usage_error(cmd, "--dry-run: needs --swarm, and --certificate or --rank"));
     if (self->rank == NO_RANK && self->certificate == NULL)
-        take_launcher(self, page, argc, argv);
+        take_launcher(self, argc, argv);
     else
         check_files(self, argc, argv);
-    if (self->log_level < 0)
-        self->log_level = self->is_quiet ? 1 : 2;
     saving_check(cmd, &self->saving);
-    self->replaces = command_is_forced() || saving_resumes(&self->saving);
     if (self->report_health && self->report_fd < 0)
         exit(command_usage_error(cmd, "--report-health: needs --report-fd"));
 }

@@ -1,4 +1,4 @@
-/* The command line of p2popt node. */
+/* The settings of a node: from the command line of p2popt node, or from invite and join. */
 #ifndef NODE_REQUEST_H
 #define NODE_REQUEST_H
 
@@ -6,6 +6,27 @@
 #include "operate/node_launch.h"
 #include "operate/site_arguments.h"
 #include "web/web_page.h"
+
+enum {
+    OPTION_NODE_SWARM = 720,
+    OPTION_NODE_RANK,
+    OPTION_NODE_CERTIFICATE,
+    OPTION_NODE_LISTEN,
+    OPTION_NODE_OUTPUT,
+    OPTION_NODE_REPORT_EVERY,
+    OPTION_NODE_JSON,
+    OPTION_NODE_ALLOW_MISSING,
+    OPTION_NODE_LOG,
+    OPTION_NODE_LOG_LEVEL,
+    OPTION_NODE_CONTROL,
+    OPTION_NODE_METRICS_LISTEN,
+    OPTION_NODE_WEB,
+    OPTION_NODE_BYZANTINE,
+    OPTION_NODE_KILL_AFTER,
+    OPTION_NODE_REPORT_HEALTH,
+    OPTION_NODE_LISTEN_FD,
+    OPTION_NODE_REPORT_FD
+};
 
 typedef struct {
     const char *description, *certificate, *listen, *output, *control, *metrics_listen, *log;
@@ -15,8 +36,8 @@ typedef struct {
     uint32_t report_every;
     saving_arguments saving;
     site_arguments site;
+    web_page page;
     int log_level, json, allow_missing;
-    int replaces;    /* an earlier result need not be kept */
     int is_launched; /* a launcher gives the rank, and the node makes its key */
     int is_quiet;    /* only warnings and errors are printed, because rank 0 reports the run */
     node_launch launch;
@@ -25,12 +46,22 @@ typedef struct {
     int report_fd; /* -1: the node runs alone */
     int listen_fd, report_health;
     uint32_t kill_after;
+
+    /* private: the texts of two numbers */
+    const char *given_level, *given_every;
 } node_request;
 
 extern const command_option node_options[];
 
-/** The page gets --web. A usage error ends the process. Call node_launch_close afterwards. */
-void node_request_read(node_request *self, const command *cmd, web_page *page, int argc, char **argv);
+/** Set the values of a node without options. */
+void node_request_init(node_request *self);
+/** Returns 1 if the option is one of node_options. The argument is borrowed. A wrong one ends the process. */
+int node_request_take(node_request *self, const command *cmd, int opt, const char *argument);
+/** Returns the argument of an option that invite and join can set, "" for a flag, or NULL if the option is not set. */
+const char *node_request_argument(node_request *self, int opt);
+
+/** Read the command line of p2popt node. A usage error ends the process. Call node_launch_close afterwards. */
+void node_request_read(node_request *self, const command *cmd, int argc, char **argv);
 /** Let an attack without nodes name this node. The rank must be known. */
 void node_request_place_attack(node_request *self);
 

@@ -6,30 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-int
-site_take(site_arguments *self, int opt, const char *argument)
-{
-    switch (opt) {
-    case OPTION_LIMITS:
-        self->limits = argument;
-        return 1;
-    case OPTION_ALLOW_RARE:
-        self->allow_rare = argument;
-        return 1;
-    case OPTION_ALLOW_UNMASKED:
-        self->allow_unmasked = 1;
-        return 1;
-    case OPTION_RECORD:
-        self->record = argument;
-        return 1;
-    case OPTION_DRY_RUN:
-        self->dry_run = 1;
-        return 1;
-    default:
-        return 0;
-    }
-}
-
 void
 site_prepare(site_arguments *self, const char *output, p2p_node_config *config)
 {

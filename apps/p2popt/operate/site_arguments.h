@@ -23,9 +23,6 @@ typedef struct {
     char default_record[4200];
 } site_arguments;
 
-/** Returns 1 if the option is one of these, and then takes its argument. */
-int site_take(site_arguments *self, int opt, const char *argument);
-
 /** Copy the arguments to a config that has its swarm. The config borrows them. output: the folder of the model, or NULL. */
 void site_prepare(site_arguments *self, const char *output, p2p_node_config *config);
 

@@ -12,10 +12,17 @@ left_out(const char *option)
 }
 
 void
+web_page_want(web_page *self, const command *caller, const char *address)
+{
+    (void)self, (void)address;
+    exit(command_failure(caller, left_out("web")));
+}
+
+void
 web_page_take(web_page *self, const command *caller, int argc, char **argv)
 {
-    (void)self, (void)argc, (void)argv;
-    exit(command_failure(caller, left_out("web")));
+    (void)argc, (void)argv;
+    web_page_want(self, caller, NULL);
 }
 
 p2p_status

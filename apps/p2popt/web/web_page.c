@@ -34,19 +34,27 @@ resembles_address(const char *word)
 }
 
 void
-web_page_take(web_page *self, const command *caller, int argc, char **argv)
+web_page_want(web_page *self, const command *caller, const char *address)
 {
-    const char *text = optarg;
     p2p_status st;
 
     memset(&server, 0, sizeof server);
-    if (text == NULL)
-        text = optind < argc && resembles_address(argv[optind]) ? argv[optind++] : "127.0.0.1";
-    if ((st = http_address_parse(&server.address, "web", text)) != P2P_OK ||
+    if ((st = http_address_parse(&server.address, "web", address)) != P2P_OK ||
         (st = web_access_open(&server.access, &server.address)) != P2P_OK ||
         (st = web_files_find(&server.files)) != P2P_OK)
         exit(command_failure(caller, st));
     self->wanted = 1;
+    self->address = address;
+}
+
+void
+web_page_take(web_page *self, const command *caller, int argc, char **argv)
+{
+    const char *address = optarg;
+
+    if (address == NULL)
+        address = optind < argc && resembles_address(argv[optind]) ? argv[optind++] : "127.0.0.1";
+    web_page_want(self, caller, address);
 }
 
 /* ---- requests */

@@ -15,10 +15,13 @@ typedef p2p_status web_stop_fn(void *user);
 
 /** Set all bytes to 0 at first. A process serves one page at a time. */
 typedef struct {
-    int wanted;       /* --web was given */
-    dashboard *board; /* NULL: the page is not open */
+    int wanted;          /* --web was given */
+    const char *address; /* its argument, or the default */
+    dashboard *board;    /* NULL: the page is not open */
 } web_page;
 
+/** Ask for a page at an address, which is borrowed. An error ends the process. */
+void web_page_want(web_page *self, const command *caller, const char *address);
 /** Take --web, and the next word if it has the form of an address. An error ends the process. */
 void web_page_take(web_page *self, const command *caller, int argc, char **argv);
 
