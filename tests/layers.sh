@@ -46,6 +46,9 @@ tree() {
     add src/node/drive.h '#include "node/membership/members.h"'
     add apps/tool/model/predict.h '#include "os_memory.h"'
     add apps/lab/lab.c '#include "model/predict.h"'
+    add apps/lab/lab.c 'int sent = child_signal(0, 0) + link->wait(0);'
+    add apps/p2popt/common/child.c 'int pid = fork();'
+    add apps/p2popt/common/signals.c 'int set = sigaction(0, 0, 0);'
 }
 tree_passes() { SRCDIR=$work/tree "$SRCDIR/tools/check-layers" >found; }
 # refuses FILE LINE MESSAGE
@@ -75,5 +78,12 @@ done
 check "so is a header of glibc in a condition" refuses apps/lab/lab.c '#  include <malloc.h>' "not in tools/portable-headers"
 for line in '#define _GNU_SOURCE' 'int fd = accept4(0, 0, 0, 0);' 'int flags = MAP_ANONYMOUS;' 'char *p = "/proc/self";'; do
     check "an extension is found: ${line#\#}" refuses src/model/model.c "$line" "extensions of Linux or glibc"
+done
+for call in fork execvp posix_spawnp popen system waitpid kill; do
+    check "only child.c may call $call" refuses apps/lab/lab.c "int n = $call(0);" "a function of apps/p2popt/common/child.c"
+done
+for call in signal sigaction sigprocmask pthread_sigmask raise; do
+    check "only signals.c may call $call" \
+        refuses apps/p2popt/common/child.c "int n = $call(0);" "a function of apps/p2popt/common/signals.c"
 done
 plan
