@@ -2,6 +2,7 @@
 #include "cluster.h"
 #include "collective/fixed_point.h"
 #include "data/dataset.h"
+#include "data/differences.h"
 #include "node/protocol/components.h"
 #include "node/stepping.h"
 #include "random_choice.h"
