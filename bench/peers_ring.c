@@ -11,6 +11,7 @@
 #include <p2popt.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -132,11 +133,14 @@ main(int argc, char **argv)
     swarm = describe(t.rounds, argv + 5);
     for (size_t i = 0; i < nodes; i++)
         fd[i] = add_node(swarm, &identity[i]);
-    for (size_t i = 0; i < nodes; i++)
+    for (size_t i = 0; i < nodes; i++) {
+        p2p_node_config config = { sizeof config, swarm, i, .listen_fd = fd[i] };
+
+        if (strcmp(p2p_swarm_get(swarm, "security"), "curve") == 0)
+            config.identity = &identity[i];
         if (fork() == 0)
-            run_node(
-                (p2p_node_config){ sizeof(p2p_node_config), swarm, i, .identity = &identity[i], .listen_fd = fd[i] },
-                &t);
+            run_node(config, &t);
+    }
     while (wait(&status) > 0)
         failed |= status != 0;
     return failed;
