@@ -2,9 +2,9 @@
  * Every registered compressor, and any other spec, against memcpy of the same vector and the technique that bounds
  * its class.
  *
- * Usage: compressor_bench [-d DIM] [-t f32|f64] [SPEC...]; default: DIM 10000000, f32, all at their default options,
- * wrappers around topk or randk, then quantisers without an entropy code. GB/s count the bytes of the vector once,
- * for memcpy too.
+ * Usage: compressor_bench [-d DIM] [-s SECONDS] [-t f32|f64] [SPEC...]; default: DIM 10000000, 0.05 SECONDS for each
+ * number, f32, all at their default options, wrappers around topk or randk, then quantisers without an entropy code.
+ * GB/s count the bytes of the vector once, for memcpy too.
  */
 #include "bench.h"
 #include "techniques.h"
@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 /* Seconds for the runs of which the best counts. */
-static const double budget = 0.05;
+static double budget = 0.05;
 
 typedef struct {
     p2p_shape shape;
@@ -173,15 +173,17 @@ main(int argc, char **argv)
     workload w;
     int option;
 
-    while ((option = getopt(argc, argv, "d:t:")) != -1)
+    while ((option = getopt(argc, argv, "d:s:t:")) != -1)
         if (option == 'd')
             dim = strtoul(optarg, NULL, 10);
+        else if (option == 's')
+            budget = atof(optarg);
         else if (option == 't' && strcmp(optarg, "f32") == 0)
             type = P2P_F32;
         else if (option == 't' && strcmp(optarg, "f64") == 0)
             type = P2P_F64;
         else
-            bench_fail("usage", "compressor_bench [-d DIM] [-t f32|f64] [SPEC...]");
+            bench_fail("usage", "compressor_bench [-d DIM] [-s SECONDS] [-t f32|f64] [SPEC...]");
     if (dim == 0 || dim > (size_t)1 << 30)
         bench_fail("DIM", "expected 1 to 2^30");
     w = prepare(dim, type);

@@ -5,7 +5,7 @@
 #     footprint.sh OPTIONS...   configures, builds and measures the current folder, once for each argument
 #
 # The node is one of three processes with encrypted sockets, and has 30 entries. The tool runs it if the build has
-# one, unless WITHOUT_TOOL is set.
+# one, unless WITHOUT_TOOL is set. It runs for WAIT seconds (5) before its memory is read.
 set -eu
 tree=$(cd "$(dirname "$0")/.." && pwd) build=$PWD work=$(mktemp -d) nodes=
 trap 'kill $nodes 2>/dev/null || :; rm -rf "$work"' EXIT
@@ -23,7 +23,7 @@ loaded() {
 
 # print_memory: the resident MB of the first of $nodes at its peak, and the part that no other process can share.
 print_memory() {
-    sleep 5
+    sleep "${WAIT:-5}"
     set -- $nodes
     awk '$1 == "VmHWM:" || $1 == "RssAnon:" { printf "\t%.1f", $2 * 1024 / 1e6; n++ } END { print ""; exit n != 2 }' "/proc/$1/status"
     kill $nodes

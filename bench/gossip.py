@@ -1,9 +1,10 @@
 """Bytes and hops of acold and of the uncompressed gossip methods, until the bound on f - f* is 1e-10.
 
-Usage: gossip.py P2POPT [DATA | link]...
+Usage: gossip.py P2POPT [--quick | DATA | link]...
 
 Eight nodes form a ring, and the rows are sorted by label. The yardstick is the best of opapc, nids and msda after
 tuning. `link` needs root. It runs on real sockets in network namespaces, and its yardstick is the simulated time.
+--quick uses one easy problem. It only shows that the benchmark runs.
 """
 
 import json
@@ -111,7 +112,7 @@ def compare(data):
             row(name, data, round(run.seconds / LATENCY), "hops", round(best.seconds / LATENCY))
 
 
-def on_a_link(data="digits"):
+def on_a_link(data):
     """The two links of a site share one line, in the namespaces and in the simulator."""
     script = os.path.join(os.path.dirname(__file__), "slow-links.sh")
     environment = dict(os.environ, P2POPT=P2POPT, RATE=f"{LINK_KBIT}kbit")
@@ -127,10 +128,12 @@ def on_a_link(data="digits"):
 
 if __name__ == "__main__":
     P2POPT = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__)
-    for part in sys.argv[2:] or [*PROBLEMS, "link"]:
+    if quick := "--quick" in sys.argv:
+        PROBLEMS = {"heart": "logistic:lambda=0.1"}
+    for part in [word for word in sys.argv[2:] if word != "--quick"] or [*PROBLEMS, "link"]:
         if part != "link":
             compare(part)
         elif os.geteuid() == 0:
-            on_a_link()
+            on_a_link("heart" if quick else "digits")
         else:
             print("note", "gossip", "the run on real sockets needs root", sep="\t")

@@ -17,14 +17,8 @@ enum { RUNS = 15, CLASSES = 10 };
 static size_t rows, features;
 static double *a, *labels, *x, *g, *u;
 
-/* Entries a second of repeated calls that take about a tenth of a second together. */
-#define RATE(rate, statement)                                                                                        \
-    do {                                                                                                             \
-        const size_t times = 50000000 / (rows * features) + 1;                                                       \
-        double seconds;                                                                                              \
-        BENCH_BEST(seconds, RUNS, for (size_t again = 0; again < times; again++) statement);                         \
-        (rate) = 1e-9 * (double)(times * rows * features) / seconds;                                                 \
-    } while (0)
+/* Seconds in which a call is repeated. The quickest call counts. */
+static const double budget = 0.1;
 
 static void
 blas_vectors(void)
@@ -48,17 +42,20 @@ static void
 measure(const p2p_data *data, const char *spec, void (*blas)(void))
 {
     char size[48];
-    double value, yardstick;
+    const double entries = 1e-9 * (double)(rows * features);
+    double seconds, yardstick;
     p2p_problem *problem;
     size_t dim;
 
     if (p2p_problem_new(&problem, spec, data, P2P_F64, 0, 1, 1) != P2P_OK)
         bench_fail(spec, p2p_last_error());
     dim = p2p_problem_dim(problem);
-    RATE(value, p2p_problem_grad(problem, (p2p_view){ x, dim, P2P_F64 }, NULL, 0, (p2p_vec){ g, dim, P2P_F64 }));
-    RATE(yardstick, blas());
+    BENCH_BEST_WITHIN(
+        seconds, budget,
+        p2p_problem_grad(problem, (p2p_view){ x, dim, P2P_F64 }, NULL, 0, (p2p_vec){ g, dim, P2P_F64 }));
+    BENCH_BEST_WITHIN(yardstick, budget, blas());
     snprintf(size, sizeof size, "%zu x %zu", rows, features);
-    bench_row("gradients", spec, size, value, "G/s", yardstick);
+    bench_row("gradients", spec, size, entries / seconds, "G/s", entries / yardstick);
     p2p_problem_destroy(&problem);
 }
 

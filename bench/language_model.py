@@ -112,6 +112,7 @@ def parse_options():
     parser.add_argument("--method", default="diloco:outer=(muon:beta=0.6),outer-step=1", help="[%(default)s]")
     parser.add_argument("--compressor", default="topk:k=27%+sign", help="[%(default)s]")
     parser.add_argument("--seed", type=int, default=2, help="of the model and the order of the rows [%(default)s]")
+    parser.add_argument("--quick", action="store_true", help="take two rounds, and ignore the goal")
     return parser.parse_args()
 
 
@@ -120,6 +121,8 @@ def main():
     torch.set_num_threads(1)
     torch.manual_seed(options.seed)
     rows = read_rows(options.text)
+    if options.quick:
+        options.steps, rows = 2 * options.every, [part[: NODES * BATCH] for part in rows]
     options.swarm = local_swarm(NODES, method=options.method, compressor=options.compressor)
     with tempfile.TemporaryDirectory() as options.folder:
         (loss, sent), (ddp_loss, ddp_sent) = (measure(trainer, options, *rows) for trainer in (with_p2popt, with_ddp))
@@ -131,7 +134,7 @@ def main():
     print(
         f"loss {loss / ddp_loss - 1:+.2%} against DDP, with {ddp_sent / sent:.0f} times fewer bytes", file=sys.stderr
     )
-    return 0 if loss <= 1.01 * ddp_loss and 100 * sent <= ddp_sent else 1
+    return 0 if options.quick or (loss <= 1.01 * ddp_loss and 100 * sent <= ddp_sent) else 1
 
 
 if __name__ == "__main__":

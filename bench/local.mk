@@ -1,7 +1,7 @@
 # make bench: measures the engine and the kernels; see bench/README.md.
 bench_programs = %D%/aggregator_bench %D%/compressor_bench %D%/convergence_bench %D%/engine_bench %D%/gradient_bench \
 	%D%/kernel_bench %D%/mask_bench %D%/overlap_bench %D%/peers_ring %D%/cipher_bench %D%/search_grid %D%/sim_bench
-# make check builds the programs without running them, so that a change of an interface cannot break them unnoticed.
+# `make check` only builds the programs. `make check-bench` runs each benchmark with tiny sizes.
 check_PROGRAMS += $(bench_programs)
 bench_aggregator_bench_SOURCES = %D%/aggregator_bench.c %D%/bench.c %D%/bench.h
 bench_aggregator_bench_LDADD = libos.la libp2popt.la

@@ -82,12 +82,15 @@ def main():
     parser.add_argument("--entries", type=float, nargs="+", default=[1e5, 1e6, 1e7, 2.5e7])
     parser.add_argument("--cases", choices=CASES, nargs="+", default=CASES)
     parser.add_argument("--turns", type=int, default=3)
+    parser.add_argument("--rounds", type=int, help="default: 6 to 160, by the number of entries")
     args = parser.parse_args()
     os.environ["GLOO_SOCKET_IFNAME"] = "lo"
     if "mpi" in args.cases:
-        subprocess.check_call(["mpicc", "-O3", "-o", "bench/peers_mpi", pathlib.Path(__file__).with_name("peers_mpi.c")])
+        subprocess.check_call(
+            ["mpicc", "-O3", "-o", "bench/peers_mpi", pathlib.Path(__file__).with_name("peers_mpi.c")]
+        )
     for dim in map(int, args.entries):
-        turns = [turn(args.cases, dim, max(6, min(160, 32_000_000 // dim))) for _ in range(args.turns)]
+        turns = [turn(args.cases, dim, args.rounds or max(6, min(160, 32_000_000 // dim))) for _ in range(args.turns)]
         for name in args.cases:
             _, seconds, yardstick = statistics.median_high((t[name][0] / t[name][1], *t[name]) for t in turns)
             print("row", "peers", name, f"{dim} f32", f"{seconds:.4g}", "s", f"{yardstick:.4g}", sep="\t", flush=True)

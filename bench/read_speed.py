@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Usage: read_speed.py P2POPT...  Prints the MB of text that each program, and pandas or scikit-learn, reads in a CPU second."""
+"""Usage: [ROWS=30000] read_speed.py P2POPT...
+
+Prints the MB of text that each program, and pandas or scikit-learn, reads in a CPU second.
+"""
 import functools
 import os
 import resource
@@ -32,12 +35,14 @@ def read_by(program, path):
 
 
 with tempfile.TemporaryDirectory() as folder:
-    table = np.random.default_rng(1).normal(size=(30000, 50))
+    table = np.random.default_rng(1).normal(size=(int(os.environ.get("ROWS", 30000)), 50))
     np.savetxt(f"{folder}/6-digits.csv", table, "%.6g", ",")
     np.savetxt(f"{folder}/blanks.csv", table, "%.6g", " ")
-    np.savetxt(f"{folder}/17-digits.csv", table[:15000], "%.17g", ",")
+    np.savetxt(f"{folder}/17-digits.csv", table[: len(table) // 2], "%.17g", ",")
     np.savetxt(f"{folder}/integers.csv", np.maximum(0, 99 * np.tile(table, 2)), "%d", ",")
-    dump_svmlight_file(np.maximum(0, np.round(64 * table) / 64), np.sign(table[:, 0]), f"{folder}/sparse.svm", zero_based=False)
+    dump_svmlight_file(
+        np.maximum(0, np.round(64 * table) / 64), np.sign(table[:, 0]), f"{folder}/sparse.svm", zero_based=False
+    )
     for name in sorted(os.listdir(folder)):
         path = f"{folder}/{name}"
         read_csv = functools.partial(pd.read_csv, sep=" " if "blanks" in name else ",")

@@ -1,6 +1,6 @@
 """All aggregators against all attacks, on equal and unequal sites with similar and different data.
 
-Usage: robust_rules.py [RULE...], in the build folder.
+Usage: robust_rules.py [--quick | RULE...], in the build folder. --quick takes a few rounds with two rules.
 
 Each figure is f - f* of a logistic regression on the pooled rows of the honest sites. This script computes it.
 The table goes to standard error, the rows for run-bench.sh to standard output, and each run to bench/robust.tsv.
@@ -169,4 +169,8 @@ def main(*chosen):
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    if sys.argv[1:] == ["--quick"]:
+        ROUNDS, TABLES = 5, 1
+        main(TOLERATE, "median")
+    else:
+        main(*sys.argv[1:])

@@ -1,8 +1,10 @@
 #!/bin/sh
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
-# Usage: run-bench.sh [PART...], in the build folder.
-# Parts: engine sim overlap compressors alternatives memory aggregators gradients kernels
-# (default: all of these), convergence, gossip, peers, link, regression, robust, strangers, language and torch
+# Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
+usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
+others='convergence gossip language link masks peers regression robust strangers torch'
+quick=
+[ "${1-}" != --quick ] || { quick=$1 && shift; }
 rows=bench/rows.tsv
 result=bench/results.json
 # As nodes run: a pool of waiting threads would take turns from what is measured.
@@ -11,38 +13,42 @@ export OPENBLAS_NUM_THREADS=1
 export P2POPT_DATADIR="${P2POPT_DATADIR-$(dirname "$0")/../share}"
 
 python_bench() {
-    tree=$(dirname "$0")/..
+    tree=$(dirname "$0")/.. script=$1
+    shift
     P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH=$tree/python:$tree/python/tests:python OMP_NUM_THREADS=1 \
-        "${PYTHON:-python3}" -B "$tree/bench/$1"
+        "${PYTHON:-python3}" -B "$tree/bench/$script" "$@"
 }
 
 measure() {
     case $1 in
-    engine) bench/engine_bench ./p2popt ;;
-    sim) bench/sim_bench ./p2popt ;;
-    overlap) bench/overlap_bench ;;
-    masks) bench/mask_bench ;;
-    peers) python_bench peers.py && bench/cipher_bench ;;
-    link) "$(dirname "$0")/peers-on-a-link.sh" ;;
+    aggregators) bench/aggregator_bench ${quick:+20 1000} ;;
+    alternatives) python_bench alternatives.py ${quick:+64} ;;
     compressors)
-        for size in "10000000 f32" "10000000 f64" "1000000 f32" "1000000 f64" "10000 f32" "10000 f64"; do
-            bench/compressor_bench -d "${size% *}" -t "${size#* }" || return
-        done ;;
-    alternatives) python_bench alternatives.py ;;
-    memory) "$(dirname "$0")/memory.sh" ;;
-    strangers) "${PYTHON:-python3}" "$(dirname "$0")/strangers.py" ;;
-    aggregators) bench/aggregator_bench ;;
-    convergence) bench/convergence_bench ;;
-    robust) python_bench robust_rules.py ;;
-    gossip) "${PYTHON:-python3}" "$(dirname "$0")/gossip.py" ./p2popt ;;
-    gradients) bench/gradient_bench ;;
-    torch) python_bench torch_bench.py ;;
-    language) python_bench language_model.py ;;
-    regression) "${PYTHON:-python3}" "$(dirname "$0")/large_regression.py" ./p2popt ;;
-    kernels) bench/kernel_bench ;;
+        dims=${quick:+1000}
+        for dim in ${dims:-10000000 1000000 10000}; do
+            for type in f32 f64; do bench/compressor_bench ${quick:+-s 0} -d "$dim" -t $type || return; done
+        done
+        ;;
+    convergence) bench/convergence_bench ${quick:+sample:heart} ;;
+    engine) bench/engine_bench ${quick:+-s 0.02 -t 1} ./p2popt ${quick:+100} ;;
+    gossip) python_bench gossip.py ./p2popt $quick ;;
+    gradients) bench/gradient_bench ${quick:+20 5} && { [ -z "$quick" ] || bench/gradient_bench 2; } ;;
+    kernels) bench/kernel_bench ${quick:+10000} ;;
+    language) python_bench language_model.py $quick ;;
+    link) "$(dirname "$0")/peers-on-a-link.sh" ${quick:+10000} ;;
+    masks) bench/mask_bench ;;
+    memory) "$(dirname "$0")/memory.sh" ${quick:+1000} ;;
+    overlap) bench/overlap_bench ;;
+    peers) python_bench peers.py ${quick:+--entries 1000 --turns 1 --rounds 2} && bench/cipher_bench ;;
+    regression) python_bench large_regression.py ./p2popt ${quick:+4000} ;;
+    robust) python_bench robust_rules.py $quick ;;
+    sim) bench/sim_bench ./p2popt ${quick:+20 10 5} ;;
+    strangers) python_bench strangers.py ./p2popt ${quick:+2} ;;
+    torch) python_bench torch_bench.py ${quick:+--quick link slow-node modem costs} ;;
     *)
-        echo "run-bench.sh: $1: expected engine, sim, overlap, peers, link, compressors, alternatives, memory, strangers, aggregators, convergence, gossip, gradients, kernels, regression, robust, language or torch" >&2
-        return 2 ;;
+        echo "run-bench.sh: no part $1, expected one of: $usual $others" >&2
+        exit 2
+        ;;
     esac
 }
 
@@ -52,7 +58,8 @@ measure() {
     printf 'note\tload before\t%s\n' "$(cut -d' ' -f1 /proc/loadavg)"
     bench/kernel_bench -v
 } >"$rows" || exit 1
-for part in ${*:-engine sim overlap compressors alternatives memory aggregators gradients kernels}; do
+[ $# -gt 0 ] || set -- $usual
+for part; do
     echo "measuring: $part" >&2
     measure "$part" >>"$rows" || exit 1
 done

@@ -1,6 +1,6 @@
 """The memory that strangers cost a node: the growth of its peak resident memory, without the buffers of the kernel.
 
-Usage: strangers.py [P2POPT], in the build folder. The output has rows for run-bench.sh.
+Usage: strangers.py [P2POPT [WAVES]], in the build folder. The output has rows for run-bench.sh.
 Each stranger has its own loopback address. It sends a greeting of ZMTP 3.0, and all but the last byte of one frame.
 """
 
@@ -81,12 +81,11 @@ def measure(tool, name, message, waves):
     print("row", "strangers", name, f"{waves} x {STRANGERS}", f"{megabytes:.1f}", "MB", sep="\t", flush=True)
 
 
-def main():
-    tool = sys.argv[1] if len(sys.argv) > 1 else "./p2popt"
+def main(tool="./p2popt", waves=20):
     measure(tool, "only a greeting", GREETING, 1)
     measure(tool, "a frame of 256 KiB", unfinished_frame(256 << 10), 1)
-    measure(tool, "a frame of 256 KiB", unfinished_frame(256 << 10), 20)
+    measure(tool, "a frame of 256 KiB", unfinished_frame(256 << 10), int(waves))
 
 
 if __name__ == "__main__":
-    main()
+    main(*sys.argv[1:])

@@ -107,13 +107,15 @@ def slow_node():
 TIME_LIMIT = 1.25  # times that of DDP
 PAYLOAD_SHARE = 0.85  # of a line. Headers take 5 %, and the line is idle while the nodes encode and mix
 
+TINY_MODEL = {"steps": 10, "width": 8, "blocks": 1}
+
 
 def modem():
     """The yardstick is DDP on loopback. The traffic on loopback gives the slowest line that can keep the time."""
     text, results = torch_modem.read_text(), []
 
     def run(setting, name):
-        result = torch_modem.measure(dataclasses.replace(setting, steps=10) if QUICK else setting, *text)
+        result = torch_modem.measure(dataclasses.replace(setting, **TINY_MODEL) if QUICK else setting, *text)
         results.append(result)
         progress(name, setting.system, result)
         row(f"language, {setting.system}, loss", name, result.loss, "nat/char", results[0].loss)
@@ -130,11 +132,14 @@ def modem():
 
 
 def costs():
-    for tensors in 8, 62, 300, 1000:
+    for tensors in [8] if QUICK else [8, 62, 300, 1000]:
         row("step of one node", f"{tensors} tensors", torch_costs.step_time(tensors), "us", 50)
     for method, topology, compressor in MEMORY_CASES:
         by_layers = {"granularity": "layer"} if method in ("choco", "cold") else {}  # sgd and diloco do so themselves
-        vectors = torch_costs.peak_vectors(method=method, topology=topology, compressor=compressor, **by_layers)
+        widths = range(16, 20) if QUICK else torch_costs.WIDTHS
+        vectors = torch_costs.peak_vectors(
+            widths, method=method, topology=topology, compressor=compressor, **by_layers
+        )
         row(
             f"peak memory, {method}, {topology}, {compressor}",
             "65 MB",

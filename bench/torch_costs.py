@@ -11,6 +11,8 @@ from torch import nn
 
 import p2popt.torch
 
+WIDTHS = range(700, 1300, 37)  # 65 MB; each layer has another shape
+
 
 class Idle(torch.optim.Optimizer):
     def __init__(self, parameters):
@@ -40,9 +42,8 @@ def peak_bytes():
     return 1024 * int(re.search(r"VmHWM:\s*(\d+)", Path("/proc/self/status").read_text())[1])
 
 
-def peak_vectors(**settings):
+def peak_vectors(widths, **settings):
     """Return the increase of the peak memory in sizes of the model. It is the maximum over four nodes."""
-    widths = range(700, 1300, 37)  # 65 MB; each layer has another shape
 
     def train(model, optimizer):
         for _ in range(5):

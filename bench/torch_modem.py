@@ -13,7 +13,7 @@ from torch_training import with_ddp
 
 import p2popt.torch
 
-WIDTH, BLOCKS, BATCH, VALIDATION_ROWS = 164, 3, 8, 1024
+BATCH, VALIDATION_ROWS = 8, 1024
 
 
 @dataclasses.dataclass(frozen=True)
@@ -26,6 +26,8 @@ class Setting:
     every: int = 0
     method: str = ""
     compressor: str = ""
+    width: int = 164
+    blocks: int = 3
 
 
 DDP = Setting("DDP", 300, 6e-3)
@@ -76,7 +78,7 @@ def measure(setting, training, validation, seed=1):
 
     def node(swarm):
         torch.manual_seed(seed)
-        model = Transformer(WIDTH, BLOCKS)
+        model = Transformer(setting.width, setting.blocks)
         adamw = torch.optim.AdamW(model.parameters(), betas=(0.9, 0.99))
         wrapped, optimizer = distribute(setting, model, adamw, swarm, folder)
         barrier.wait()

@@ -1,0 +1,55 @@
+#!/bin/sh
+# Each benchmark runs with tiny sizes, and prints its figures. No test looks at their values. Arguments select benchmarks.
+. "$SRCDIR/tests/swarm_lib.sh"
+bench=$SRCDIR/bench
+export OPENBLAS_NUM_THREADS=1 PYTHONDONTWRITEBYTECODE=1
+# The benchmarks run in a build folder, and write into it. This copy keeps the results of `make bench`.
+mkdir bench && ln -s "$BUILDDIR"/bench/*_bench "$BUILDDIR/bench/peers_ring" bench &&
+    ln -s "$P2POPT" "$BUILDDIR/.libs" "$BUILDDIR/python" "$BUILDDIR/Makefile" . || exit 99
+number='[0-9][0-9.e+-]*'
+
+part() { "$bench/run-bench.sh" --quick "$1" >table && "$PYTHON" -c 'import json, sys
+assert json.load(open("bench/results.json"))["results"]'; }
+
+# prints PATTERN COMMAND...: the command succeeds, and a line matches.
+prints() { pattern=$1 && shift && "$@" >out && grep -E "$pattern" out; }
+# without_goal COMMAND...: the status 1 means that a goal is missed, unless the command also prints an error.
+without_goal() { "$@" 2>errors || { [ $? = 1 ] && ! grep . errors >&2; }; }
+
+script() {
+    case $1 in
+    auto_situations) prints "^median $number" env BUDGET=0.2 "$PYTHON" "$bench/auto_situations.py" 1 13 ;;
+    footprint) prints "^/.*$number\$" env WAIT=0.5 "$bench/footprint.sh" ;;
+    plan-on-a-link) prints "^sign( +$number){3}\$" without_goal "$bench/plan-on-a-link.sh" sign ;;
+    read_speed) prints "^sparse.svm .* scikit-learn $number" env ROWS=100 "$PYTHON" "$bench/read_speed.py" "$P2POPT" ;;
+    search_grid) prints "^cold .*$number" "$BUILDDIR/bench/search_grid" logistic:lambda=0.1 sample:heart cold ;;
+    train-digits) prints "^choco-adam +$number %" without_goal env ROUNDS=24 "$bench/train-digits.sh" ;;
+    tune-situations)
+        prints "^(ok|MISS) +average/fast( +$number){2}" without_goal env BUDGET=0.2 "$bench/tune-situations.sh" average/fast
+        ;;
+    *) part "$1" ;;
+    esac
+}
+
+parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/run-bench.sh")
+scripts='auto_situations footprint plan-on-a-link read_speed search_grid train-digits tune-situations'
+[ $# -gt 0 ] || set -- $parts $scripts
+for name; do
+    case $name in
+    link | plan-on-a-link | torch)
+        unshare -rn ip link set lo up 2>/dev/null || { check "$name # SKIP needs network namespaces" true && continue; }
+        ;;
+    esac
+    check "$name" script "$name"
+done
+
+# A file is used if this script or another script of bench/ names it.
+all_are_used() {
+    for file in "$bench"/*.py "$bench"/*.sh $(grep -l '^main(' "$bench"/*.c); do
+        name=$(basename "${file%.*}")
+        grep -lw -e "$name" "$SRCDIR/tests/bench.sh" "$bench"/*.py "$bench"/*.sh | grep -qvxF "$file" || echo "$name never runs"
+    done >unused
+    ! grep . unused
+}
+check "no benchmark is left out" all_are_used
+plan
