@@ -40,8 +40,7 @@ substitute = sed -e 's|[@]prefix[@]|$(prefix)|' -e 's|[@]exec_prefix[@]|$(exec_p
 .PHONY: always
 always:
 p2popt.pc: $(srcdir)/p2popt.pc.in always
-	$(AM_V_at)$(substitute) $(srcdir)/p2popt.pc.in >$@.new
-	$(AM_V_at)if cmp -s $@.new $@; then rm -f $@.new; else mv -f $@.new $@; fi
+	$(AM_V_at)$(substitute) $(srcdir)/p2popt.pc.in | cmp -s - $@ || $(substitute) $(srcdir)/p2popt.pc.in >$@
 src/base/locate.lo: p2popt.pc
 
 # Folders that are ours alone, if nobody has put anything else there.

@@ -1,9 +1,8 @@
 #!/bin/sh
-# The short form of the claims: a sample of them, or all if CLAIMS is "all". Then three also run in full.
+# The short form of all claims. Three of them also run in full.
 . "$SRCDIR/tests/swarm_lib.sh"
 
 claims=$SRCDIR/share/claims
-sample="adacomp bytecomp cold ef-sgd gof marina spherical"
 
 # entries FILE: one line for each entry
 entries() { awk '/^#/ { next } /^[ \t]/ { printf " %s", $0; next } { printf "\n%s", $0 } END { print "" }' "$1" | tr -s ' \t' ' '; }
@@ -34,9 +33,6 @@ mkdir -p chosen/claims && ln -s "$claims/inputs" chosen/claims
 names=$(cd "$claims" && ls ./*.claim | sed 's|^\./||; s/\.claim$//')
 for name in $names; do
     check "$name is installed, and its verdict is explained" is_complete "$name"
-done
-[ "${CLAIMS-}" = all ] || names=$sample
-for name in $names; do
     ln -s "$claims/$name.claim" chosen/claims
     ! has "$name" '^control ' || silence "$name" >"chosen/claims/$name.silent.claim"
 done
@@ -72,6 +68,6 @@ verdicts() {
         grep -E '^[a-z0-9]+: (reproduced|NOT reproduced|undecided)$' report >"verdicts$1"
 }
 seeds_agree() { verdicts 1 && verdicts 4 && [ "$(wc -l <verdicts1)" -eq 3 ] && diff verdicts1 verdicts4; }
-[ "${CLAIMS-}" != all ] || check "other seeds give the same verdicts" seeds_agree
+check "other seeds give the same verdicts" seeds_agree
 check "no temporary file is left" rmdir tmp
 plan

@@ -12,11 +12,29 @@ AM_COLOR_TESTS = no
 LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(top_srcdir)/tools/run-suite $(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
 SH_LOG_DRIVER = $(LOG_DRIVER)
 
+# The code of the tests compiles five times faster without the optimiser. Their time is spent in the library.
+TEST_CFLAGS = -O0
+test_objects = %D%/%.o %D%/%.lo
+$(test_objects): CFLAGS += $(TEST_CFLAGS)
+
 # `make test T=NAME` builds and runs one suite, such as T=compress or T=man. T may have several names.
-.PHONY: test
+select_suites = $(top_srcdir)/tools/select-suites
+make_logs = rm -f $$logs && $(MAKE) -s $$logs && $(top_srcdir)/tools/summary $$(echo $$logs | sed 's/\.log/.trs/g')
+.PHONY: test test-programs
 test:
-	@logs=$$($(top_srcdir)/tools/select-suites "$(T)" $(TEST_LOGS)) && rm -f $$logs && $(MAKE) -s $$logs && \
-		$(top_srcdir)/tools/summary $$(echo $$logs | sed 's/\.log/.trs/g')
+	+@logs=$$($(select_suites) "$(T)" $(TEST_LOGS)) && $(make_logs)
+test-programs: all-am $(check_LTLIBRARIES) $(check_PROGRAMS) $(check_SCRIPTS)
+
+# `make check` has two parts. The quick suites are those of `tools/setup check`. They use only its packages, and need
+# five minutes on two cores, with their compilation. The slowest come first. All other suites are long.
+quick = cli python node method readme transports golden api base aggregate compress data meeting model_file problems \
+	solve statistics tool topology transport wire three_sites examples linking symbols
+.PHONY: check-quick check-long
+check-quick: all-am
+	+@logs=$$($(select_suites) "$(quick)" $(TEST_LOGS)) && $(make_logs)
+check-long: test-programs
+	+@logs=$$($(select_suites) "$(quick)" $(TEST_LOGS)) && logs=$$(printf '%s\n' $(TEST_LOGS) | grep -vxF "$$logs") && \
+		$(make_logs)
 
 # The log of a script depends on the programs that the script runs.
 script_logs = $(dist_check_SCRIPTS:.sh=.log)
@@ -24,7 +42,7 @@ if WITH_TOOL
 $(script_logs): $(bin_PROGRAMS) json_value$(EXEEXT)
 endif
 %D%/results.log: message_digests$(EXEEXT)
-%D%/python.log %D%/web.log: $(python_DATA)
+%D%/python.log %D%/python-extras.log %D%/frameworks.log %D%/bench.log %D%/web.log: $(python_DATA)
 
 # One program per module: NAME_SOURCES, then TESTS. They see the internals through libcore.la.
 check_LTLIBRARIES += libunit.la
@@ -45,19 +63,20 @@ failing_memory_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=re
 once = \
 	%D%/swarm/bound.sh \
 	%D%/python.sh \
+	%D%/python-extras.sh \
 	%D%/random.sh \
 	%D%/layers.sh \
 	%D%/linking.sh \
 	%D%/installed.sh \
 	%D%/man.sh \
 	%D%/manual-formats.sh \
-	%D%/claims.sh \
 	%D%/completion.sh \
 	%D%/help.sh \
 	%D%/plot.sh \
 	%D%/web.sh \
 	%D%/results.sh \
 	%D%/readme.sh \
+	%D%/readme-torch.sh \
 	%D%/release.sh \
 	%D%/demo.sh \
 	%D%/setup.sh \
@@ -102,18 +121,24 @@ once = \
 dist_check_SCRIPTS += $(once)
 TESTS += $(once)
 
-# The short form of all claims. `make check` runs only a sample.
-.PHONY: check-claims
+# These suites are checks of `tools/setup check-all`, and no part of `make check`.
+dist_check_SCRIPTS += %D%/bench.sh %D%/claims.sh %D%/frameworks.sh %D%/metadata.sh
+%D%/bench.log: $(bench_programs)
+.PHONY: check-bench check-claims check-frameworks
+check-bench:
+	$(MAKE) test T=bench TESTS=%D%/bench.sh
 check-claims:
-	CLAIMS=all $(MAKE) test T=claims
+	$(MAKE) test T=claims TESTS=%D%/claims.sh
+check-frameworks:
+	$(MAKE) test T="frameworks metadata" TESTS="%D%/frameworks.sh %D%/metadata.sh"
 
 # Unit programs under valgrind, those that it can finish in minutes. CK_FORK=no keeps each in one process.
 # The cases with the tag "native" are too long for valgrind, or need the real kernel. The sanitizers check them.
 VALGRIND = valgrind --quiet --error-exitcode=99 --leak-check=full --errors-for-leak-kinds=definite,indirect
 valgrind_units = check_base check_compress check_data check_method check_problems check_tool check_topology_memory check_transport check_wire
 .PHONY: check-valgrind
-check-valgrind: $(check_LTLIBRARIES) $(check_PROGRAMS)
-	CK_FORK=no CK_EXCLUDE_TAGS="once native" $(MAKE) check TESTS="$(valgrind_units)" \
+check-valgrind:
+	CK_FORK=no CK_EXCLUDE_TAGS="once native" $(MAKE) test T="$(valgrind_units)" \
 		LOG_COMPILER="$(LIBTOOL) --silent --mode=execute $(VALGRIND)"
 
 # Not called tests/man: make would build that from man.sh, by its built-in rule, and distribute it.
@@ -130,7 +155,7 @@ TESTS += %D%/swarm/transports.sh
 .PHONY: check-sites
 check-sites:
 	FAULTS=long $(MAKE) check TESTS="%D%/swarm/site_faults.sh %D%/swarm/addresses.sh"
-EXTRA_DIST += %D%/sites_lib.sh %D%/meeting_lib.sh %D%/outbound_lib.sh
+EXTRA_DIST += %D%/sites_lib.sh %D%/meeting_lib.sh %D%/outbound_lib.sh %D%/readme_lib.sh
 EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt
 
 # Digests of the messages of every method, for results.sh.
@@ -140,10 +165,10 @@ message_digests_LDADD = libcore.la
 message_digests_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_engine_hear
 EXTRA_DIST += %D%/messages.txt
 
-# Problems with local variables over failing links. python.sh compares the results with scipy.
+# Problems with local variables over failing links. python-extras.sh compares the results with scipy.
 check_PROGRAMS += quadratic_swarm
 quadratic_swarm_SOURCES = %D%/local/quadratic_program.c %D%/local/quadratic_program.h %D%/local/quadratic_swarm.c
 quadratic_swarm_LDADD = libcore.la
-%D%/python.log: quadratic_swarm$(EXEEXT) charge$(EXEEXT) localise$(EXEEXT)
+%D%/python-extras.log: quadratic_swarm$(EXEEXT) charge$(EXEEXT) localise$(EXEEXT)
 
 EXTRA_DIST += %D%/regression %D%/swarm/fits %D%/swarm/sites %D%/wheel

@@ -1,40 +1,10 @@
 #!/bin/sh
 # Installs the project, and runs the examples of the README in order, in one shell, as a user who is not root.
+# readme-torch.sh runs the example with PyTorch.
 . "$SRCDIR/tests/swarm_lib.sh"
-readme=$SRCDIR/README.md
-root=$work/root
+. "$SRCDIR/tests/readme_lib.sh"
 
-installs() { MAKEFLAGS= make -s -C "$BUILDDIR" install DESTDIR="$root"; }
-check "make install succeeds" installs
-installed() { dirname "$(find "$root" -name "$1" ! -path '*/bash-completion/*' ! -type d)"; }
-
-mkdir home && cp -R "$SRCDIR/examples" home && chmod -R u+w home || exit 99
-"$SRCDIR/tests/page-checks/extract-readme" "$readme" >script
-[ "$PYTHON" = : ] || ln -s "$PYTHON" "$(installed p2popt)/python3"
-if ! "$PYTHON" -c 'import importlib.util as u; assert u.find_spec("torch")' 2>/dev/null; then
-    has_torch=no
-    sed -i '/python3/d' script
-fi
-
-# A network of its own keeps the default ports free. Without namespaces, the examples use the loopback of the machine.
-as_user() {
-    if [ "$(id -u)" = 0 ]; then
-        chmod 755 "$work" && chown -R 65534 home tmp
-        set -- setpriv --reuid 65534 --regid 65534 --clear-groups "$@"
-        alone="unshare --net"
-    else
-        alone="unshare --net --map-current-user --keep-caps"
-    fi
-    $alone ip link set lo up 2>/dev/null && set -- $alone sh -c 'ip link set lo up && exec "$@"' sh "$@"
-    "$@"
-}
-# The variables make up for DESTDIR. Nothing refers to the source tree or to the build.
-runs() {
-    as_user timeout 600 env -i -C home HOME="$work/home" TMPDIR="$TMPDIR" PATH="$(installed p2popt):/usr/bin:/bin" \
-        LD_LIBRARY_PATH="$(installed libp2popt.so)" P2POPT_DATADIR="$(dirname "$(installed heart.svm.gz)")" \
-        PYTHONPATH="$(installed _p2popt_cffi.py)" PKG_CONFIG_PATH="$(installed p2popt.pc)" \
-        PKG_CONFIG_SYSROOT_DIR="$root" sh -ex ../script >output 2>&1 || { tail -n 30 output; return 1; }
-}
+commands_of '/^## PyTorch$/,/^## /!p' >script
 check "the examples run" runs
 check "the short form ends with a model" said home/patients-model/model.json '"reached": true'
 
@@ -66,12 +36,6 @@ shows_the_table() {
 check "the run is masked, and ends with the table of the README" shows_the_table
 cd "$work" || exit 99
 
-learns() { is "$(grep -c 'accuracy 0\.9[0-9]* on the whole plane' output)" 2 "nodes above 0.9"; }
-if [ "${has_torch-}" = no ]; then
-    check "both PyTorch nodes learn the whole plane # SKIP no torch" true
-else
-    check "both PyTorch nodes learn the whole plane" learns
-fi
 check "the C program finds the mean" said output "3.000000000 3.000000000 5.000000000"
 cold_wins() { grep '^nids .* better$' output && [ -s home/paper/table.tex ]; }
 check "the comparison has a verdict and a table" cold_wins

@@ -54,18 +54,4 @@ if [ -e "$BUILDDIR/.libs/libp2popt.so" ]; then
     check "nodes of two patch releases form a swarm" runs_with_a_patch_release
     check "nodes of two minor releases refuse each other, and name both" refuses_a_minor_release
 fi
-
-# with PROGRAM WHAT ARGUMENT...
-with() {
-    program=$1
-    what=$2
-    shift 2
-    if command -v "$program" >/dev/null; then
-        check "$what" "$program" "$@"
-    else
-        echo "ok $((n += 1)) - $what # SKIP no $program"
-    fi
-}
-with actionlint "the workflows are valid" "$SRCDIR"/.github/workflows/*.yml
-with cffconvert "CITATION.cff is valid" --validate --infile "$SRCDIR/CITATION.cff"
 plan

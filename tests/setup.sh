@@ -47,18 +47,18 @@ cp "$SRCDIR/.ci/run" "$work/tree/.ci/"
 touch "$work/tree/configure.ac" "$work/tree/source.c"
 cat >"$work/tree/configure" <<'SH'
 #!/bin/sh
-if [ -e "$work/has-check" ]; then result=PASS; else result=FAIL; fi
-mkdir -p src tests/unit tests/golden
+if [ -e "$work/has-check" ]; then result='ok   a 1 s 1 tests'; else result='FAIL a 1 s 1 tests, 1 failed'; fi
+mkdir -p src tests/unit
 cat >Makefile <<MAKE
-all: libcore.la
+all test-programs: libcore.la
 libcore.la:
 	echo "build ${PWD##*/}" >>$work/done && touch libcore.la
-test:
-	echo "\$(T) \$(PYTHON) \$(PYTEST_ADDOPTS)" >>$work/done
-	echo ":test-result: PASS a" >a.trs && mkdir -p tests && echo "ok 2 - b # SKIP no GPU" >tests/python.log
-check check-abi check-arm64 check-claims check-launch check-valgrind: all
-	echo "\$@ ${PWD##*/}" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo ":test-result: $result a" >a.trs
-	echo "ok   a 1 s"
+check check-abi check-arm64 check-bench check-claims check-launch check-long check-quick check-valgrind: all
+	echo "\$@ ${PWD##*/}" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo "$result"
+check-frameworks: all
+	echo "\$@ \$\$FRAMEWORKS" >>$work/done && echo "ok 2 - b # SKIP no GPU" >tests/frameworks.log && echo "$result, 1 skipped"
+lint:
+	echo lint >>$work/done && [ lint != "\$\$DIES" ] && echo "ok 1 - a"
 MAKE
 printf '#!/bin/sh\n[ -e "$work/has-check" ] || touch "$work/demo-came-first"\n' >p2popt
 chmod +x p2popt
@@ -70,7 +70,7 @@ if [ "$package" != check ] || [ -e "$work/has-check" ]; then printf installed; f
 SH
 cat >"$work/bin/apt-get" <<'SH'
 #!/bin/sh
-case "$*" in install*\ check) touch "$work/has-check" ;; esac
+case "$* " in install*\ check\ *) touch "$work/has-check" ;; esac
 SH
 printf '#!/bin/sh\necho 0\n' >"$work/bin/id"
 printf '#!/bin/sh\necho x86_64\n' >"$work/bin/uname"
@@ -78,7 +78,7 @@ printf '#!/bin/sh\nmkdir "$1"\n' >"$work/tree/tools/arm64-sysroot"
 printf '#!/bin/sh\necho "ok 1 - a"\n' >"$work/tree/tools/check-systems"
 chmod +x "$work/tree/configure" "$work/bin/uname" "$work"/tree/tools/*
 export work
-unset FRAMEWORKS
+unset FRAMEWORKS CONFIGURE_FLAGS
 # The machine has all programs of this one, except micromamba.
 mkdir "$work/system"
 for folder in /usr/bin /bin; do ln -s "$folder"/* "$work/system" 2>/dev/null; done
@@ -86,26 +86,40 @@ rm -f "$work/system/micromamba"
 # try COMMAND...: sets $status, $said, its last line $last, and the sorted list $done of the work.
 try() {
     : >"$work/done"
-    said=$(cd "$work/tree" && MAKEFLAGS= PATH=$work/bin:$work/system "$@" 2>&1)
+    said=$(cd "$work/tree" && MAKEFLAGS='' PATH=$work/bin:$work/system "$@" 2>&1)
     status=$?
     last=$(echo "$said" | tail -n 1)
     done=$(LC_ALL=C sort "$work/done" | paste -s -d ,)
 }
 
+others="check clang,check sanitize,check small,check-abi gcc,check-arm64 arm64,check-bench gcc,check-claims gcc,\
+check-launch gcc,check-long gcc,check-quick gcc,check-valgrind gcc,lint"
 try .ci/run
-check "the demo runs without the packages of the tests" "$(ls "$work" | grep demo)" "demo-came-first"
-check "the tests find a package that was installed after the demo" "$status $last" "0 9 passed, 0 failed"
-check "CI repeats no work" "$done" "build arm64,build clang,build gcc,build sanitize,build small,\
-check clang,check gcc,check sanitize,check small,check-abi gcc,check-arm64 arm64,check-claims gcc,check-launch gcc,check-valgrind gcc"
+check "the demo runs without the packages of the tests" "$(cd "$work" && echo demo*)" "demo-came-first"
+check "the tests find a package that was installed after the demo" "$status $last" "0 12 passed, 0 failed"
+check "CI repeats no work" "$done" "build arm64,build clang,build gcc,build sanitize,build small,$others"
 try tools/setup check
-check "check runs the suites of one build" "$done: $last" "check gcc: 1 passed, 0 failed"
-check "check shows the line of each suite" "$(echo "$said" | grep -c '^gcc: ok   a 1 s$')" 1
-touch -t 200001010000 "$work/tree/build/gcc.began"
+check "check runs the quick suites" "$done: $last" "check-quick gcc: 1 passed, 0 failed"
+check "check shows the line of each suite" "$(echo "$said" | grep -c '^quick: ok   a 1 s 1 tests$')" 1
+touch -t 200001010000 "$work/tree/build/quick.began"
 try env DIES=sanitize tools/setup check-all
-check "check-all runs the suites of gcc again after a change" "$done" \
-    "check clang,check gcc,check sanitize,check small,check-abi gcc,check-arm64 arm64,check-claims gcc,check-launch gcc,check-valgrind gcc"
-check "a check that leaves no result is a failure" "$status $last" "1 8 passed, 1 failed"
-check "without micromamba, check-all reports what it skips" "$(echo "$said" | grep -cE '^== (frameworks|systems): skipped')" 2
+check "check-all runs the quick suites again after a change" "$done" "$others"
+check "a check that leaves no result is a failure" "$status $last" "1 11 passed, 1 failed"
+check "without micromamba, check-all reports what it skips" \
+    "$(echo "$said" | grep -cE '^== (frameworks|systems|wheels): skipped')" 3
+try env DIES=lint tools/setup check-all lint
+check "a finding of lint is a failure" "$status $last" "1 0 passed, 1 failed"
+try tools/setup check-all systems
+check "a named check is not skipped" "$status $last" "1 tools/setup: systems: the headers of other systems need micromamba"
+try tools/setup check-all clank
+check "an unknown check is exit status 2" "$status ${last%%:*[a-z]}" "2 tools/setup"
+check "the workflow has each check" "$(sed -n 's/^ *check: \[\(.*\)\]$/\1/p' "$SRCDIR/.github/workflows/check.yml")" \
+    "$(printf '%s\n' ${last##*:} | LC_ALL=C sort | paste -s -d , | sed 's/,/, /g')"
+rm -r "$work/tree/build"
+try tools/setup check-all clang
+check "a check builds only its own folder" "$done: $last" "build clang,check clang: 1 passed, 0 failed"
+try tools/setup check-all small
+check "a check needs no earlier command" "$done: $last" "build gcc,build small,check small: 1 passed, 0 failed"
 
 cat >"$work/bin/micromamba" <<'SH'
 #!/bin/sh
@@ -113,23 +127,32 @@ echo "micromamba $6 $7 $8 $9" >>"$work/done"
 mkdir -p "$5/bin" "$5/lib/zig" && cp /bin/true "$5/bin/python"
 SH
 chmod +x "$work/bin/micromamba"
-mkdir -p "$work/tree/python/tests" "$work/tree/tests/wheel"
+mkdir -p "$work/tree/tests/wheel"
 cp /bin/true "$work/tree/tools/make-wheel"
 echo 'echo "ok 1 - a"' >"$work/tree/tests/wheel/wheel.sh"
 chmod +x "$work/tree/tests/wheel/wheel.sh"
-echo 'pytest.importorskip("torch")' >"$work/tree/python/tests/test_a.py"
-echo 'import numpy' >"$work/tree/python/tests/test_b.py"
 try tools/setup check-all
-check "check-all runs the tests of torch with packages of conda-forge" "$status $last: ${done#*valgrind gcc,}" \
-    "0 12 passed, 0 failed: micromamba --override-channels -c conda-forge pytorch-cpu,\
-micromamba --override-channels -c conda-forge zig=0.15,\
-python release $work/tree/build/conda-forge/bin/python test_a.py"
+check "check-all installs torch and zig from conda-forge, once" "$status $last: ${done#*,lint,}" \
+    "0 15 passed, 0 failed: micromamba --override-channels -c conda-forge pytorch-cpu,\
+micromamba --override-channels -c conda-forge zig=0.15"
 check "and names each skipped test" "$(echo "$said" | grep 'frameworks: skipped')" "frameworks: skipped b: no GPU"
-try env FRAMEWORKS=/opt/torch tools/setup check-all
-check "FRAMEWORKS replaces the installation" "${done#*valgrind gcc,}" "python release /opt/torch/bin/python test_a.py"
+check "and counts it" "$(echo "$said" | grep '== frameworks: [0-9]')" "== frameworks: 1 passed, 0 failed, 1 skipped"
+rm -r "$work/tree/build/conda-forge"
+try env FRAMEWORKS=/opt/torch tools/setup check-all frameworks
+check "FRAMEWORKS replaces the installation" "$done" "check-frameworks /opt/torch"
 printf '#!/bin/sh\necho aarch64\n' >"$work/bin/uname"
 try tools/setup check-all
-check "an arm64 machine needs no emulator" "$status $last $(echo "$said" | grep -c '^== arm64: skipped')" "0 11 passed, 0 failed 1"
+check "an arm64 machine needs no emulator" "$status $last $(echo "$said" | grep -c '^== arm64: skipped')" "0 14 passed, 0 failed 1"
+
+# large_packages ARGUMENT...: those that tools/setup asks for on an empty machine.
+printf '#!/bin/sh\n' >"$work/bin/dpkg-query"
+printf '#!/bin/sh\necho 1000\n' >"$work/bin/id"
+large_packages() {
+    try tools/setup "$@"
+    printf '%s\n' $last | grep -xE 'chromium|clang|python3-torch|slurmd|valgrind' | paste -s -d ' '
+}
+check "check needs no large package" "$(large_packages check)" ""
+check "a named check needs only its packages" "$(large_packages check-all valgrind)" valgrind
 
 select_suites() { "$SRCDIR/tools/select-suites" "$1" check_base.log tests/man.log tests/swarm/run.log 2>&1; }
 check "make test finds programs and scripts" "$(echo $(select_suites "run base"))" "tests/swarm/run.log check_base.log"

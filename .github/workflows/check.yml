@@ -1,4 +1,4 @@
-# The commands of .ci/run, on a new Debian system.
+# The checks of .ci/run, each on its own new Debian system.
 name: check
 on:
   push:
@@ -11,8 +11,13 @@ concurrency:
   cancel-in-progress: true
 jobs:
   check:
+    strategy:
+      fail-fast: false
+      matrix:
+        check: [abi, arm64, bench, claims, clang, frameworks, launchers, lint, long, quick, sanitize, small, systems, valgrind, wheels]
+    name: ${{ matrix.check }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 40
     container:
       image: debian:12
       # The tests make network and mount namespaces.
@@ -21,17 +26,23 @@ jobs:
       CONFIGURE_FLAGS: --enable-werror
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      # The check lint needs the history, to find the changed files.
       - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - if: contains(fromJSON('["frameworks", "launchers", "systems", "wheels"]'), matrix.check)
+        uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: tools/setup demo
-      - run: tools/setup check
-      - run: tools/setup check-all
+      - if: matrix.check == 'quick'
+        run: tools/setup demo
+      - run: tools/setup check-all ${{ matrix.check }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs
+          name: logs-${{ matrix.check }}
           path: |
             build/*.out
-            build/*/test-suite.log
+            build/*/*.log
+            build/*/tests/**/*.log

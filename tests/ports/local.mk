@@ -1,5 +1,5 @@
 # `NATIVE=FOLDER EMULATOR=COMMAND make check-arm64` in a cross build for arm64 is a part of tools/setup check-all.
-# FOLDER is a build for x86-64 after `make check`.
+# FOLDER is a build for x86-64 after `make test-programs`.
 EXTRA_DIST += %D%/arm64.sh
 
 check_PROGRAMS += decoded_messages

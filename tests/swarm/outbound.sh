@@ -16,7 +16,7 @@ invalid_variable() {
 check "an invalid variable ends the node" invalid_variable
 
 if ! make_internet 2>/dev/null; then
-    skip "proxies and relay" "needs network namespaces, and the packages of tools/setup check"
+    skip "proxies and relay" "needs network namespaces, and the packages of tools/setup check-all long"
     plan
     exit
 fi

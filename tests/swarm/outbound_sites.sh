@@ -6,7 +6,7 @@
 . "$SRCDIR/tests/outbound_lib.sh"
 
 if ! make_internet 2>/dev/null; then
-    echo "1..0 # SKIP needs network namespaces, and the packages of tools/setup check"
+    echo "1..0 # SKIP needs network namespaces, and the packages of tools/setup check-all long"
     exit
 fi
 pooled_fit 4 write && start_proxies && start_relay || exit 99

@@ -1,0 +1,33 @@
+"""The option --extras selects the tests by their packages, whether these are installed or not.
+
+A test is an extra if its function or the top level of its file calls importorskip for a large package.
+"""
+
+import inspect
+import re
+
+# tools/setup check installs the two small packages.
+NEEDS_EXTRA = r"""importorskip\((?!"(networkx|pandas)")"""
+
+
+def file_is_extra(path):
+    return re.search(rf"^\S.*{NEEDS_EXTRA}", path.read_text(), re.M) is not None
+
+
+def is_extra(test):
+    return file_is_extra(test.path) or re.search(NEEDS_EXTRA, inspect.getsource(test.function)) is not None
+
+
+def pytest_addoption(parser):
+    parser.addoption("--extras", choices=["no", "only", "yes"], default="yes", help="run tests with large packages")
+
+
+def pytest_ignore_collect(collection_path, config):
+    if config.getoption("extras") == "no" and collection_path.match("test_*.py") and file_is_extra(collection_path):
+        return True
+    return None
+
+
+def pytest_collection_modifyitems(config, items):
+    if (extras := config.getoption("extras")) != "yes":
+        items[:] = [test for test in items if is_extra(test) == (extras == "only")]

@@ -1,0 +1,3 @@
+#!/bin/sh
+# The tests of the Python package that need torch, scipy or another large package.
+exec "$SRCDIR/tests/python.sh" --extras=only "$@"
