@@ -1,10 +1,18 @@
 #!/bin/sh
-# Runs every folder of tests/cli/cases: `cmd` is a shell script that runs $P2POPT or $P2POPT_LAB in a fresh folder.
+# Runs the folders of tests/cli/cases: `cmd` is a shell script that runs $P2POPT or $P2POPT_LAB in a fresh folder.
 # Compared where present: stdout, stderr (exact text), stdout.has, stderr.has (each line must occur), exit (default 0).
 # The output must not depend on the speed of the machine.
+# The cases that optimise take most of the time. They form the suite cli-runs, which gives the argument "runs".
 export P2POPT_PROGRESS=never
-cases=$SRCDIR/tests/cli/cases
-set -- "$cases"/*/
+selected=${1:-others}
+set --
+for folder in "$SRCDIR"/tests/cli/cases/*/; do
+    case ${folder#"$SRCDIR"/tests/cli/cases/} in
+    acold-* | auto-* | claim-* | compare-* | gof* | run-* | simulation-* | sweep-* | tolerate-* | tune-* | works-*) kind=runs ;;
+    *) kind=others ;;
+    esac
+    [ $kind != "$selected" ] || set -- "$@" "$folder"
+done
 echo "1..$#"
 n=0
 failed=0

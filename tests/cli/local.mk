@@ -1,6 +1,6 @@
 # A case is a folder of tests/cli/cases; cli.sh says what it may hold.
-dist_check_SCRIPTS += %D%/cli.sh
-TESTS += %D%/cli.sh
+dist_check_SCRIPTS += %D%/cli.sh %D%/cli-runs.sh
+TESTS += %D%/cli.sh %D%/cli-runs.sh
 EXTRA_DIST += %D%/cases
 
 check_PROGRAMS += json_value
@@ -11,4 +11,5 @@ json_value_LDADD = $(JANSSON_LIBS)
 check_PROGRAMS += notify_listen
 notify_listen_SOURCES = %D%/notify_listen.c
 notify_listen_CFLAGS = $(P2P_CFLAGS)
-%D%/cli.log: notify_listen$(EXEEXT) simulation$(EXEEXT)
+%D%/cli.log: notify_listen$(EXEEXT)
+%D%/cli-runs.log: simulation$(EXEEXT)
