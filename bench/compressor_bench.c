@@ -94,10 +94,10 @@ measure(const workload *w, const char *spec)
     must(p2p_compressor_encode(c, p2p_view_of(w->x), &env, buf, cap, &len), spec);
     must(p2p_compressor_decode(c, &env, buf, len, w->y), spec);
     BENCH_BEST_WITHIN(t, budget, must(p2p_compressor_encode(c, p2p_view_of(w->x), &env, buf, cap, &len), spec));
-    row(w, spec, "encode", t,
-        traits & P2P_SPARSE   ? w->limit.read
-        : traits & P2P_RANDOM ? w->limit.dither
-                              : w->limit.pack);
+    if (traits & P2P_SPARSE)
+        row(w, spec, "encode", t, w->limit.read);
+    else
+        row(w, spec, "encode", t, traits & P2P_RANDOM ? w->limit.dither : w->limit.pack);
     BENCH_BEST_WITHIN(t, budget, must(p2p_compressor_decode(c, &env, buf, len, w->y), spec));
     row(w, spec, "decode", t, traits & P2P_SPARSE ? w->limit.zero : w->limit.unpack);
     BENCH_BEST_WITHIN(t, budget, must(p2p_compressor_axpy(c, &env, buf, len, 1, 0.5, w->y), spec));

@@ -101,7 +101,8 @@ best_of_grid(const experiment *e, p2pi_factors centre, uint32_t best, int above,
             uint32_t rounds;
 
             at.of[0] *= steps[k];
-            at.of[other / 2] *= other == 1 ? 1 : other % 2 ? 2 : 0.5;
+            if (other > 1)
+                at.of[other / 2] *= other % 2 ? 2 : 0.5;
             if ((rounds = rounds_with(e, at, best, above)) < best) {
                 best = rounds;
                 *point = at;

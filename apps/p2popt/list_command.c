@@ -44,6 +44,7 @@ describe_range(const p2p_option *option, char *text, size_t cap)
     const char *min = option->min, *max = option->max;
     int open_min = min != NULL && *min == '(';
     int open_max = max != NULL && *max != '\0' && max[strlen(max) - 1] == ')';
+    const char *lower = open_min ? "above" : "at least", *upper = open_max ? "below" : "at most";
 
     text[0] = '\0';
     if (option->type == P2P_OPT_CHOICE) {
@@ -55,16 +56,12 @@ describe_range(const p2p_option *option, char *text, size_t cap)
     }
     if (min != NULL && max != NULL && !open_min && !open_max)
         snprintf(text, cap, "%s to %s", min, max);
-    else if (min != NULL || max != NULL)
-        snprintf(text, cap, "%s%s%s%s%.*s",
-                 min == NULL ? ""
-                 : open_min  ? "above "
-                             : "at least ",
-                 min == NULL ? "" : min + open_min, min != NULL && max != NULL ? ", " : "",
-                 max == NULL ? ""
-                 : open_max  ? "below "
-                             : "at most ",
-                 max == NULL ? 0 : (int)strlen(max) - open_max, max == NULL ? "" : max);
+    else if (min != NULL && max != NULL)
+        snprintf(text, cap, "%s %s, %s %.*s", lower, min + open_min, upper, (int)strlen(max) - open_max, max);
+    else if (min != NULL)
+        snprintf(text, cap, "%s %s", lower, min + open_min);
+    else if (max != NULL)
+        snprintf(text, cap, "%s %.*s", upper, (int)strlen(max) - open_max, max);
 }
 
 /* A file gets one line with tabs, which scripts can cut. */

@@ -36,8 +36,10 @@ p2pi_npy_number(const p2pi_npy_field *field, const uint8_t *at)
         float f4;
     } value = { load(at, field->size, field->big_endian) };
 
+    if (field->kind == 'f' && field->size == 8)
+        return value.f8;
     if (field->kind == 'f')
-        return field->size == 8 ? value.f8 : field->size == 4 ? value.f4 : from_half(value.bits);
+        return field->size == 4 ? value.f4 : from_half(value.bits);
     return field->kind == 'i' ? (double)(int64_t)((value.bits ^ sign) - sign) : (double)value.bits;
 }
 

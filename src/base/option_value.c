@@ -48,7 +48,9 @@ has_unit(const p2p_option *o)
 static p2p_quantity
 quantity_of(const p2p_option *o)
 {
-    return o->type == P2P_OPT_TIME ? P2P_TIME : o->type == P2P_OPT_SIZE ? P2P_SIZE : P2P_RATE;
+    if (o->type == P2P_OPT_TIME)
+        return P2P_TIME;
+    return o->type == P2P_OPT_SIZE ? P2P_SIZE : P2P_RATE;
 }
 
 /* A finite number: decimal, exponent, a quotient "1/8", or with allow_percent "1%". Nothing may follow it. */

@@ -57,13 +57,15 @@ cost_of(const char *word, size_t m, const char *name, size_t n)
     cost = distance(a, m, b, n);
     if (m >= 3 && strstr(b, a) != NULL)
         return minimum(cost, ABBREVIATION + (strncmp(a, b, m) != 0));
-    return cost <= (m > n ? m : n) / 3 * EDIT ? cost : SIZE_MAX;
+    return cost <= m / 3 * EDIT || cost <= n / 3 * EDIT ? cost : SIZE_MAX;
 }
 
 static size_t
 separator_length(const char *at)
 {
-    return *at == '|' ? 1 : strncmp(at, ", ", 2) == 0 ? 2 : strncmp(at, " or ", 4) == 0 ? 4 : 0;
+    if (strncmp(at, " or ", 4) == 0)
+        return 4;
+    return strncmp(at, ", ", 2) == 0 ? 2 : *at == '|';
 }
 
 const char *

@@ -59,7 +59,7 @@ next_code_point(const unsigned char **text)
 {
     static const unsigned long least[] = { 0, 0x80, 0x800, 0x10000 };
     const unsigned first = *(*text)++;
-    const unsigned further = first >= 0xf0 ? 3 : first >= 0xe0 ? 2 : first >= 0xc0;
+    const unsigned further = (first >= 0xc0) + (first >= 0xe0) + (first >= 0xf0);
     unsigned long point = further > 0 ? first & (0x3fu >> further) : first;
 
     if (first >= 0xf8 || (first & 0xc0) == 0x80)

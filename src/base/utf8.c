@@ -6,7 +6,7 @@ length_of(uint32_t code)
 {
     if (code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))
         return 0;
-    return code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
+    return 1 + (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
 }
 
 size_t
@@ -27,7 +27,7 @@ size_t
 p2pi_utf8_read(const char *text, uint32_t *code)
 {
     const uint8_t *at = (const uint8_t *)text;
-    const size_t len = *at < 0xc0 ? 1 : *at < 0xe0 ? 2 : *at < 0xf0 ? 3 : 4;
+    const size_t len = 1 + (*at >= 0xc0) + (*at >= 0xe0) + (*at >= 0xf0);
 
     *code = len == 1 ? *at : *at & (0xffu >> len);
     for (size_t i = 1; i < len; i++) {

@@ -59,7 +59,9 @@ is_compressed_gossip(const p2pi_plan *plan)
 static double
 score_of(const p2pi_estimate *e)
 {
-    return e->is_late ? e->cost.hop : e->cost.seconds * (e->is_preferred ? 1 : preference);
+    if (e->is_late)
+        return e->cost.hop;
+    return e->cost.seconds * (e->is_preferred ? 1 : preference);
 }
 
 /*

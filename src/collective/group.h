@@ -62,7 +62,9 @@ p2p_status p2pi_group_need_root(const p2pi_group *self);
 static inline size_t
 p2pi_group_ordered(const p2pi_group *self, size_t i)
 {
-    return i < self->lower ? i : i == self->lower ? self->degree : i - 1;
+    if (i == self->lower)
+        return self->degree;
+    return i < self->lower ? i : i - 1;
 }
 
 /** Returns 1 if the vectors of the member belong to the mean of a root. */

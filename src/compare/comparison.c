@@ -278,7 +278,8 @@ static p2p_status
 take_candidate(entry *e, const p2p_trial *trials, size_t seeds)
 {
     const p2pi_probe probe = probe_of(e, trials, seeds);
-    const double score = probe.refused ? NAN : e->sign * (probe.misses > 0 ? INFINITY : probe.score);
+    const double reached = probe.misses > 0 ? INFINITY : probe.score;
+    const double score = probe.refused ? NAN : e->sign * reached;
     const size_t k = e->search.count;
     p2p_status st = p2pi_grow("tuning", &e->candidates, &e->capacity, k + 1, sizeof *e->candidates);
 
@@ -374,7 +375,10 @@ conclude(p2p_comparison *self)
                                              .seeds = self->config.seeds,
                                              .first_seed = first_seed(self),
                                              .score = p2p_median_of(e->scores, self->config.seeds) };
-        self->standings[i].verdict = beats(self, 0, i) ? P2P_BETTER : beats(self, i, 0) ? P2P_WORSE : P2P_UNDECIDED;
+        if (beats(self, 0, i))
+            self->standings[i].verdict = P2P_BETTER;
+        else
+            self->standings[i].verdict = beats(self, i, 0) ? P2P_WORSE : P2P_UNDECIDED;
     }
 }
 

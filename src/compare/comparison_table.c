@@ -27,18 +27,17 @@ typedef struct {
 static void
 append_character(char *cell, p2p_comparison_format format, char c)
 {
-    const int latex = format == P2P_COMPARISON_LATEX;
+    const int latex = format == P2P_COMPARISON_LATEX, markdown = format == P2P_COMPARISON_MARKDOWN;
 
     if (latex && strchr("<>|*", c) != NULL)
         p2pi_text_append(cell, CELL_SIZE, "${%c}$", c);
-    else if (latex && strchr("\\^~", c) != NULL)
-        p2pi_text_append(cell, CELL_SIZE, "\\text%s{}",
-                         c == '\\'  ? "backslash"
-                         : c == '^' ? "asciicircum"
-                                    : "asciitilde");
+    else if (latex && c == '\\')
+        p2pi_text_append(cell, CELL_SIZE, "\\textbackslash{}");
+    else if (latex && strchr("^~", c) != NULL)
+        p2pi_text_append(cell, CELL_SIZE, "\\textascii%s{}", c == '^' ? "circum" : "tilde");
     else if (latex && c == '[') /* after the end of a row, it would begin an optional argument */
         p2pi_text_append(cell, CELL_SIZE, "{[}");
-    else if (strchr(latex ? "#$%&_{}" : format == P2P_COMPARISON_MARKDOWN ? "\\|*`" : "", c) != NULL)
+    else if ((latex && strchr("#$%&_{}", c) != NULL) || (markdown && strchr("\\|*`", c) != NULL))
         p2pi_text_append(cell, CELL_SIZE, "\\%c", c);
     else
         p2pi_text_append(cell, CELL_SIZE, "%c", (unsigned char)c < ' ' ? ' ' : c);
@@ -101,6 +100,7 @@ fill_head(const table *t, table_row *row, const char *measure, size_t seeds)
 static void
 fill_row(const table *t, table_row *row, const p2p_standing *s, const char *tuned, int is_first)
 {
+    static const char *const verdicts[] = { "worse", "undecided", "better" };
     size_t tried = 0;
 
     for (size_t k = 0; k < s->candidate_count; k++)
@@ -114,10 +114,7 @@ fill_row(const table *t, table_row *row, const p2p_standing *s, const char *tune
     append_text(t, row->cells[INTERVAL], " to ");
     append_number(t, row->cells[INTERVAL], s->score.high);
     if (!is_first)
-        append_text(t, row->cells[VERDICT],
-                    s->verdict == P2P_BETTER  ? "better"
-                    : s->verdict == P2P_WORSE ? "worse"
-                                              : "undecided");
+        append_text(t, row->cells[VERDICT], verdicts[s->verdict - P2P_WORSE]);
 }
 
 /* ---- layout */
@@ -151,9 +148,12 @@ append_row(const table *t, char *out, size_t capacity, const table_row *row)
     const layout *l = &layouts[t->format];
     const size_t columns = t->format == P2P_COMPARISON_TEXT && row->cells[VERDICT][0] == '\0' ? VERDICT : COLUMNS;
 
-    for (size_t c = 0; c < columns; c++)
-        p2pi_text_append(out, capacity, "%s%*s", c == 0 ? l->first : l->between,
-                         c == VERDICT ? 0 : (c < TRIED ? -1 : 1) * width_of(t, c), row->cells[c]);
+    for (size_t c = 0; c < columns; c++) {
+        const int width = c == VERDICT ? 0 : width_of(t, c);
+
+        p2pi_text_append(out, capacity, "%s%*s", c == 0 ? l->first : l->between, c < TRIED ? -width : width,
+                         row->cells[c]);
+    }
     p2pi_text_append(out, capacity, "%s", l->last);
 }
 

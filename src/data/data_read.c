@@ -263,7 +263,9 @@ needs_sums(const p2pi_table_param *param)
 {
     if (param->scale != P2P_SCALE_NONE)
         return "scale";
-    return param->missing == P2P_MISSING_MEAN ? "missing=mean" : param->text.s[0] != '\0' ? "text" : NULL;
+    if (param->missing == P2P_MISSING_MEAN)
+        return "missing=mean";
+    return param->text.s[0] != '\0' ? "text" : NULL;
 }
 
 /* Read the file of a site that knows nothing about the other sites. */

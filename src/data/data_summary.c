@@ -31,11 +31,11 @@ add_label(char *line, const p2pi_scan *s)
         p2pi_text_append(line, P2PI_NOTICE_MAX, "%zu class%s", classes, classes == 1 ? "" : "es");
     else
         p2pi_text_append(line, P2PI_NOTICE_MAX, "numeric labels");
-    if (p2pi_scan_is_table(s) && k != P2PI_NO_COLUMN)
-        p2pi_text_append(line, P2PI_NOTICE_MAX, " in column %s%s", p2pi_column_title(grid, k).s,
-                         k == 0                 ? " (first)"
-                         : k + 1 == grid->width ? " (last)"
-                                                : "");
+    if (!p2pi_scan_is_table(s) || k == P2PI_NO_COLUMN)
+        return;
+    p2pi_text_append(line, P2PI_NOTICE_MAX, " in column %s", p2pi_column_title(grid, k).s);
+    if (k == 0 || k + 1 == grid->width)
+        p2pi_text_append(line, P2PI_NOTICE_MAX, " (%s)", k == 0 ? "first" : "last");
 }
 
 static void

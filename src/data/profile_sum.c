@@ -23,9 +23,9 @@ partner(const p2pi_profile *a, size_t i, const p2pi_profile *b)
 static const char *
 form_of(const p2pi_profile *p)
 {
-    return p->count == 1                ? "LIBSVM text"
-           : p->columns[0].name != NULL ? "a table with a header"
-                                        : "a table without a header";
+    if (p->count == 1)
+        return "LIBSVM text";
+    return p->columns[0].name != NULL ? "a table with a header" : "a table without a header";
 }
 
 static p2p_status
@@ -114,10 +114,10 @@ add_tallies(p2pi_column_profile *a, const p2pi_column_profile *b, p2pi_arena *ar
     if (both == NULL)
         return P2P_ENOMEM;
     for (size_t i = 0, j = 0; i < a->tally_count || j < b->tally_count; count++) {
-        const int order = i == a->tally_count   ? 1
-                          : j == b->tally_count ? -1
-                                                : p2pi_tally_order(&a->tallies[i], &b->tallies[j]);
+        int order = i == a->tally_count ? 1 : -1;
 
+        if (i < a->tally_count && j < b->tally_count)
+            order = p2pi_tally_order(&a->tallies[i], &b->tallies[j]);
         both[count] = order <= 0 ? a->tallies[i] : b->tallies[j];
         if (order == 0) {
             both[count].rows += b->tallies[j].rows;

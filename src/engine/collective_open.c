@@ -162,9 +162,10 @@ note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config 
     self->uses |= c->stream > 0 && strstr(config->compressor, self->compressor) != NULL ? P2PI_USES_COMPRESSOR : 0;
     self->uses |= config->flags & P2P_BY_RULE ? P2PI_USES_RULE : 0;
     self->uses |= config->flags & P2P_SUMMED ? P2PI_USES_SUMS : 0;
-    self->uses |= config->route == P2P_PAIRWISE ? P2PI_USES_PAIRWISE
-                  : config->route == P2P_GOSSIP ? P2PI_USES_GOSSIP
-                                                : P2PI_USES_ROOT;
+    if (config->route == P2P_PAIRWISE)
+        self->uses |= P2PI_USES_PAIRWISE;
+    else
+        self->uses |= config->route == P2P_GOSSIP ? P2PI_USES_GOSSIP : P2PI_USES_ROOT;
     if (self->chosen != NULL || (c->route != &p2pi_route_gather && c->route != &p2pi_route_reduce))
         return P2P_OK;
     self->chosen = p2pi_arena_take(self->comm.arena, self->setting.nodes);
@@ -187,7 +188,7 @@ new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_co
     *c = (p2p_collective){ .next = self->collectives, .route = route, .comm = &self->comm, .hops = 1 };
     c->shape = shape_of(self, config);
     c->flags = config->flags;
-    c->stream = config->stream > 0 ? config->stream : compresses ? stream : 0;
+    c->stream = config->stream == 0 && compresses ? stream : config->stream;
     c->memory = config->memory;
     c->rate = config->rate;
     c->gain = config->gain;

@@ -175,7 +175,10 @@ encode(p2pi_engine *self)
     while (count < left && count < self->threads && p2pi_gradients_cover(&self->gradients, next[count]))
         count++;
     self->at.encoded += count;
-    self->at.action = first->comm.filter == NULL ? P2PI_HAND_OUT : count < left ? P2PI_ENCODE : P2PI_FILTER;
+    if (first->comm.filter == NULL)
+        self->at.action = P2PI_HAND_OUT;
+    else
+        self->at.action = count < left ? P2PI_ENCODE : P2PI_FILTER;
     return p2pi_workers_run(self->workers, first->hop == 0 ? p2pi_stage_send : p2pi_stage_next_hop, next, count);
 }
 

@@ -53,9 +53,10 @@ void
 p2pi_options_round(p2pi_part *self, uint32_t round, int follows)
 {
     p2p_context *m = &self->context;
+    const uint32_t before = round > 0 ? round - 1 : 0;
 
     m->round = round;
-    m->step_before = follows ? m->step : step_at(self->options, round > 0 ? round - 1 : 0);
+    m->step_before = follows ? m->step : step_at(self->options, before);
     m->step = step_at(self->options, round);
 }
 

@@ -229,7 +229,9 @@ obstacle(const p2pi_part *whole, size_t chunk)
         return "option clip";
     if (chunk > 0 && !p2pi_chunks_fit(whole, chunk))
         return "the compressor";
-    return whole->comm.screening.robust ? "the aggregator" : whole->comm.channel != NULL ? "the channel" : NULL;
+    if (whole->comm.screening.robust)
+        return "the aggregator";
+    return whole->comm.channel != NULL ? "the channel" : NULL;
 }
 
 /* Add a part for the entries from .. end - 1 of the vectors. */

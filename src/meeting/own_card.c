@@ -73,8 +73,10 @@ listen_as(p2p_meeting *m, const char *host, char endpoint[ENDPOINT_SIZE])
                         "host \"%.80s\": expected HOST[:PORT] at which the others reach this site, or nat", host);
     if (m->listen != NULL && !(strncmp(m->listen, "tcp://", 6) == 0 && p2pi_endpoint_is(m->listen)))
         return p2p_fail(P2P_EINVAL, "listen \"%.80s\": expected tcp://ADDRESS:PORT", m->listen);
-    st = m->listen != NULL ? p2pi_listener_bind(&m->listen_fd, m->listen, 1)
-                           : p2pi_listener_bind(&m->listen_fd, endpoint, has_port ? 1 : PORTS);
+    if (m->listen != NULL)
+        st = p2pi_listener_bind(&m->listen_fd, m->listen, 1);
+    else
+        st = p2pi_listener_bind(&m->listen_fd, endpoint, has_port ? 1 : PORTS);
     if (st == P2P_OK && !has_port)
         snprintf(strrchr(endpoint, ':'), 8, ":%u", p2pi_listener_port(m->listen_fd));
     return st;

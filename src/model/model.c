@@ -186,11 +186,11 @@ p2p_model_read(p2p_model **out, const char *path)
 static p2p_status
 write_document(const p2p_model *self, const char *path, const char *npz)
 {
-    const char *slash = npz != NULL ? strrchr(npz, '/') : NULL;
+    const char *slash = npz != NULL ? strrchr(npz, '/') : NULL, *name = slash != NULL ? slash + 1 : npz;
     json_t *copy = json_copy(self->document);
     p2p_status st;
 
-    if (json_object_set_new(copy, "layers", npz != NULL ? json_string(slash != NULL ? slash + 1 : npz) : json_null()))
+    if (json_object_set_new(copy, "layers", npz != NULL ? json_string(name) : json_null()))
         st = p2p_fail(P2P_EIO, "%s: cannot be written: no memory, or the name is not UTF-8", path);
     else
         st = p2pi_json_write(copy, path);

@@ -196,7 +196,9 @@ class_entry(const p2p_array *a, size_t c, size_t j)
 
     if (c == NONE)
         return 0;
-    return a->rows > 1 ? entries[c * a->cols + j] : (c == 0 ? -0.5 : 0.5) * entries[j];
+    if (a->rows > 1)
+        return entries[c * a->cols + j];
+    return (c == 0 ? -0.5 : 0.5) * entries[j];
 }
 
 /* ---- the point */
@@ -208,7 +210,7 @@ scatter(const transfer *self, const p2p_array *from, const p2p_array *places, in
     const int by_class = is_last && self->places.classes > 0;
 
     for (size_t k = 0; k < places->rows; k++) {
-        const size_t plus = by_class ? find_class(self, places->rows > 1 ? k : 1) : NONE;
+        const size_t label = places->rows > 1 ? k : 1, plus = by_class ? find_class(self, label) : NONE;
         const size_t minus = by_class && places->rows == 1 ? find_class(self, 0) : NONE;
 
         for (size_t j = 0; j < places->cols; j++) {

@@ -236,7 +236,8 @@ choose_problem(chooser *self)
     const p2pi_column_facts *c = &self->survey.columns[0];
     const size_t distinct = p2pi_facts_distinct(c);
     const int is_code = !c->has_fraction && distinct <= CLASSES_MAX && 2 * distinct < self->survey.rows;
-    const char *name = distinct == 2 ? "logistic" : is_text(self, 0) || is_code ? "softmax" : "least-squares";
+    const char *classifier = distinct == 2 ? "logistic" : "softmax";
+    const char *name = distinct == 2 || is_text(self, 0) || is_code ? classifier : "least-squares";
 
     if (self->rule.folds > 0) /* the cross-validation chooses the penalty */
         strcpy(self->choice.problem_spec.s, strcmp(name, "least-squares") == 0 ? "ridge" : name);

@@ -30,7 +30,7 @@ static const p2p_entry entry = { "limits", "the limits of a site", "", options, 
 p2p_status
 p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site)
 {
-    const char *text = config->limits != NULL ? config->limits : is_site ? "" : "none";
+    const char *usual = is_site ? "" : "none", *text = config->limits != NULL ? config->limits : usual;
     limits_param given;
     p2p_status st;
 
@@ -43,9 +43,10 @@ p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int 
     out->rows = (size_t)given.rows;
     out->level.rows = (size_t)given.level_rows;
     out->parameters = given.parameters.share > 0 ? given.parameters.share : (double)given.parameters.count;
-    out->sites = given.sites != P2P_AUTO_INT                 ? (size_t)given.sites
-                 : p2p_swarm_unmasked(config->swarm) != NULL ? 1
-                                                             : 3;
+    if (given.sites != P2P_AUTO_INT)
+        out->sites = (size_t)given.sites;
+    else
+        out->sites = p2p_swarm_unmasked(config->swarm) != NULL ? 1 : 3;
     return P2P_OK;
 }
 

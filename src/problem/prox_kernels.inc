@@ -4,14 +4,20 @@ static void
 FN(shrink)(size_t n, REAL t, REAL *x)
 {
     for (size_t i = 0; i < n; i++)
-        x[i] = x[i] > t ? x[i] - t : x[i] < -t ? x[i] + t : 0;
+        if (x[i] > t)
+            x[i] -= t;
+        else
+            x[i] = x[i] < -t ? x[i] + t : 0;
 }
 
 static void
 FN(clip)(size_t n, REAL lo, REAL hi, REAL *x)
 {
     for (size_t i = 0; i < n; i++)
-        x[i] = x[i] < lo ? lo : x[i] > hi ? hi : x[i];
+        if (x[i] < lo)
+            x[i] = lo;
+        else
+            x[i] = x[i] > hi ? hi : x[i];
 }
 
 static void

@@ -194,7 +194,9 @@ p2pi_dry_run(const p2pi_engine_config *config, p2pi_surrogate *surrogate, uint32
     dry_swarm swarm = { .surrogate = surrogate, .budget = *budget };
     const p2p_status st = start(&swarm, config);
 
-    *speed = st != P2P_OK ? -INFINITY : strict ? measure_strictly(&swarm, rounds) : measure(&swarm, rounds);
+    *speed = -INFINITY;
+    if (st == P2P_OK)
+        *speed = strict ? measure_strictly(&swarm, rounds) : measure(&swarm, rounds);
     *budget = swarm.budget;
     for (size_t i = 0; i < swarm.count; i++)
         p2pi_engine_destroy(&swarm.nodes[i].engine);

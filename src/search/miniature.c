@@ -38,8 +38,9 @@ delay_of(const p2pi_miniature *self, const p2p_compressor *compressor, double *d
     else if (c->bias < 1 && !(c->traits & (P2P_CONTRACTIVE | P2P_STATEFUL)))
         *delay = (1 + c->variance) / (1 - c->bias * c->bias);
     else if ((c->traits & (P2P_UNBIASED | P2P_CONTRACTIVE)) && !(c->traits & P2P_STATEFUL) &&
-             (st = p2pi_pool_compressor_error(self->config.pool, compressor, &error)) == P2P_OK)
-        *delay = c->traits & P2P_UNBIASED ? 1 + error : error < 1 ? 1 / (1 - error) : INFINITY;
+             (st = p2pi_pool_compressor_error(self->config.pool, compressor, &error)) == P2P_OK &&
+             ((c->traits & P2P_UNBIASED) || error < 1))
+        *delay = c->traits & P2P_UNBIASED ? 1 + error : 1 / (1 - error);
     return st;
 }
 
@@ -52,7 +53,9 @@ lag_of(const p2pi_miniature *self, const p2p_compressor_constants *c, double del
 
     if ((c->traits & P2P_SPARSE) && !(c->traits & P2P_LOSSLESS) && fraction > 0)
         return 1 / fraction;
-    return isfinite(delay) ? delay : c->traits & P2P_ABSOLUTE ? 1 : USUAL_LAG;
+    if (isfinite(delay))
+        return delay;
+    return c->traits & P2P_ABSOLUTE ? 1 : USUAL_LAG;
 }
 
 /* An engine has filled the pool with the compressors of the method. */

@@ -193,10 +193,11 @@ draw_first_hessian(p2pi_surrogate *self)
     for (size_t first = 0, end; first < self->is.dim; first = end) {
         end = end_of_block(self, first);
         draw_reflection(self, end - first, self->of->normal + first);
-        for (size_t j = first; j < end; j++)
-            self->of->eigenvalue[j] = (self->block > 1 ? j == first : j % 3 != 1)
-                                          ? self->is.smoothness
-                                          : mu * pow(range, fmod(golden * small++, 1));
+        for (size_t j = first; j < end; j++) {
+            const int is_large = self->block > 1 ? j == first : j % 3 != 1;
+
+            self->of->eigenvalue[j] = is_large ? self->is.smoothness : mu * pow(range, fmod(golden * small++, 1));
+        }
     }
 }
 
@@ -322,7 +323,7 @@ new_entries(p2pi_surrogate *self)
 static p2p_status
 allocate(p2pi_surrogate *self)
 {
-    const unsigned flags = self->is.consensus ? P2P_PROBLEM_ZERO : self->is.game ? P2P_PROBLEM_GAME : 0;
+    const unsigned game = self->is.game ? P2P_PROBLEM_GAME : 0, flags = self->is.consensus ? P2P_PROBLEM_ZERO : game;
     const p2p_problem_vt table = {
         sizeof table,   self->is.layers,  self->is.layer_count,
         .flags = flags, .grad = gradient, .start = self->is.consensus ? start_apart : NULL

@@ -244,7 +244,9 @@ outcome_on(p2pi_trials *self, const p2pi_surrogate_config *shape, const p2pi_fac
     double budget = 4 * budget_of(&self->small); /* a round may have several gradients and vectors */
     const double time = rounds * speed_on(self, shape, factors, rounds, strict, &budget);
 
-    return time > 0 || budget < 0 ? P2PI_CONVERGES : time > -1 ? P2PI_STALLS : P2PI_DIVERGES;
+    if (time > 0 || budget < 0)
+        return P2PI_CONVERGES;
+    return time > -1 ? P2PI_STALLS : P2PI_DIVERGES;
 }
 
 /*

@@ -175,7 +175,7 @@ void
 p2p_statistics_format(const p2p_statistics *table, size_t most, char *text, size_t cap)
 {
     page self = { table, text, cap, (int)strlen("term") };
-    const size_t count = table == NULL ? 0 : most < table->term_count ? most : table->term_count;
+    const size_t terms = table != NULL ? table->term_count : 0, count = most < terms ? most : terms;
 
     if (text != NULL && cap > 0)
         text[0] = '\0';

@@ -43,7 +43,7 @@ static p2p_status
 build_barabasi_albert(const p2pi_graph_request *r, p2pi_edges *out)
 {
     const barabasi_albert_param *p = r->param;
-    size_t m = p->m != P2P_AUTO_INT ? (size_t)p->m : r->nodes < 3 ? 1 : 2;
+    const size_t usual = r->nodes < 3 ? 1 : 2, m = p->m != P2P_AUTO_INT ? (size_t)p->m : usual;
     p2p_status st;
 
     if (m >= r->nodes && r->nodes > 1)

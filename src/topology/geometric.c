@@ -122,10 +122,12 @@ static p2p_status
 find_positions(positions *self, const p2pi_graph_request *r)
 {
     const geometric_param *p = r->param;
-    const p2p_status st = p->file.s[0] != '\0'        ? read_file(self, p->file.s)
-                          : p->positions.s[0] != '\0' ? read_list(self, p->positions.s, "/")
-                                                      : draw(self, r->nodes, r->draws);
+    p2p_status st;
 
+    if (p->file.s[0] != '\0')
+        st = read_file(self, p->file.s);
+    else
+        st = p->positions.s[0] != '\0' ? read_list(self, p->positions.s, "/") : draw(self, r->nodes, r->draws);
     if (st == P2P_OK && p->file.s[0] != '\0' && p->positions.s[0] != '\0')
         return p2p_fail(P2P_EINVAL, "positions and file: expected one of them");
     if (st == P2P_OK && self->count == 0)

@@ -105,7 +105,8 @@ static p2p_status
 build_random_regular(const p2pi_graph_request *r, p2pi_edges *out)
 {
     const random_regular_param *p = r->param;
-    size_t degree = p->degree != P2P_AUTO_INT ? (size_t)p->degree : r->nodes < 5 ? r->nodes - 1 : 4;
+    const size_t usual = r->nodes < 5 ? r->nodes - 1 : 4;
+    size_t degree = p->degree != P2P_AUTO_INT ? (size_t)p->degree : usual;
     p2pi_pair_set set = { NULL, 0 };
     int others = degree > (r->nodes - 1) / 2;
     p2p_status st;

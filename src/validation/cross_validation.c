@@ -161,7 +161,9 @@ p2pi_cross_validation_count(const p2pi_cross_validation *self)
 {
     const size_t entries = entries_of_fits(self);
 
-    return self->is_done ? 0 : entries > 0 ? entries : LOSSES;
+    if (self->is_done)
+        return 0;
+    return entries > 0 ? entries : LOSSES;
 }
 
 p2p_status

@@ -316,12 +316,13 @@ p2pi_heartbeat_read(const uint8_t *bytes, size_t len, p2pi_heartbeat *out)
 size_t
 p2pi_edge_write(uint8_t *out, const p2pi_edge *edge)
 {
+    const uint64_t down = edge->left > 0 ? 1 + (uint64_t)edge->left : 0;
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
     p2pi_write_uint(&w, edge->low, 4);
     p2pi_write_uint(&w, edge->high, 4);
     p2pi_write_uint(&w, edge->version, 4);
-    p2pi_write_uint(&w, edge->up ? 1 : edge->left > 0 ? 1 + (uint64_t)edge->left : 0, 1);
+    p2pi_write_uint(&w, edge->up ? 1 : down, 1);
     return (size_t)(w.at - out);
 }
 

@@ -56,7 +56,9 @@ entry_of(int kind, size_t i, size_t dim, p2p_dtype type, double g, double h)
     case ONE:
         return i == dim / 2 ? -3 : 0;
     case DENORMAL:
-        return i % 3 ? (type == P2P_F32 ? 1e-40 : 1e-310) : g;
+        if (i % 3 == 0)
+            return g;
+        return type == P2P_F32 ? 1e-40 : 1e-310;
     case TINY:
         return g * (type == P2P_F32 ? 1e-30 : 1e-290);
     case LARGE:

@@ -189,13 +189,12 @@ static void
 be_node(crowd *c, size_t rank, const oddity *odd)
 {
     p2p_swarm *s = describe(c, rank, odd);
+    const p2p_identity *identity = odd->identity ? odd->identity : &c->identity[rank];
     p2p_node_config config = {
         .size = sizeof config,
         .swarm = s,
         .rank = rank,
-        .identity = !c->secure      ? NULL
-                    : odd->identity ? odd->identity
-                                    : &c->identity[rank],
+        .identity = c->secure ? identity : NULL,
         .listen_fd = c->listener[rank],
         .report_every = 1,
         .byzantine = odd->byzantine,

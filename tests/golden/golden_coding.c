@@ -64,9 +64,9 @@ put(p2pi_bit_writer *w, const char *code, uint64_t v)
 static uint64_t
 get(p2pi_bit_reader *r, const char *code)
 {
-    return strcmp(code, "gamma") == 0   ? p2pi_get_gamma(r, 32)
-           : strcmp(code, "delta") == 0 ? p2pi_get_delta(r)
-                                        : p2pi_get_rice(r, 3, 1 << 20);
+    if (strcmp(code, "gamma") == 0)
+        return p2pi_get_gamma(r, 32);
+    return strcmp(code, "delta") == 0 ? p2pi_get_delta(r) : p2pi_get_rice(r, 3, 1 << 20);
 }
 
 static void

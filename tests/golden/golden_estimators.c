@@ -62,9 +62,7 @@ add_option(estimator_case *c, char *separator, const char *key, const json_t *va
                          json_string_value(value));
     else
         p2pi_text_append(c->method, sizeof c->method, "%.17g",
-                         json_is_true(value)     ? 1.0
-                         : json_is_number(value) ? json_number_value(value)
-                                                 : 0.0);
+                         json_is_number(value) ? json_number_value(value) : (double)json_is_true(value));
 }
 
 /* adacgd: the last level is our compressor, the others an option. */

@@ -152,11 +152,12 @@ open_problems(run *r, const json_t *file, const char *spec)
     const json_t *b = json_object_get(data, "b"),
                  *matrices = json_is_array(json_object_get(data, "S")) ? json_object_get(data, "S") : NULL;
     const int cells = json_object_get(data, "vals") != NULL;
-    const json_t *answers = json_object_get(data, matrices ? "y" : cells ? "vals" : "c");
+    const char *key = cells ? "vals" : "c";
+    const json_t *answers = json_object_get(data, matrices ? "y" : key),
+                 *features = matrices ? matrices : json_object_get(data, "A");
     size_t rows, entries = 0;
     const double *labels = golden_all_numbers(b ? b : answers, &rows);
-    double *a = cells ? golden_vector(2 * rows)
-                      : golden_all_numbers(matrices ? matrices : json_object_get(data, "A"), &entries);
+    double *a = cells ? golden_vector(2 * rows) : golden_all_numbers(features, &entries);
 
     if (cells)
         entries = cells_of(data, rows, a);

@@ -221,7 +221,8 @@ run(const char *path, const json_t *file)
 {
     int attack = strcmp(kind_of(file), "attack") == 0, hub = json_object_get(file, "inputs") != NULL;
     table own = read_table(json_object_get(file, "own")), weights = read_table(json_object_get(file, "weights"));
-    table vectors = read_table(json_object_get(file, attack ? "honest" : hub ? "inputs" : "neighbours"));
+    const char *inputs = hub ? "inputs" : "neighbours";
+    table vectors = read_table(json_object_get(file, attack ? "honest" : inputs));
     table wanted = read_table(json_object_get(file, "output")), got = read_table(json_object_get(file, "output"));
     const char *member = json_string_value(json_object_get(file, attack ? "attack" : "rule"));
     char name[256], spec[256];

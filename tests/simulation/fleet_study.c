@@ -115,10 +115,10 @@ draw_sensors(study *self, p2p_random *random)
         *s = (sensor){ self->trouble == KEEPS_WAITING ? 3 : below(random, 20), between(random, 0.01, 1), -1, NULL };
         if (i == self->troubled && self->trouble == BAD_GRADIENT)
             s->bad_gradient = 5 + (long)below(random, 100);
+        else if (i == self->troubled && self->trouble == NEVER_STARTS)
+            s->start_at = INFINITY;
         else if (i == self->troubled)
-            s->start_at = self->trouble == NEVER_STARTS  ? INFINITY
-                          : self->trouble == JOINS_LATER ? between(random, 1, 20)
-                                                         : between(random, 10, 500);
+            s->start_at = self->trouble == JOINS_LATER ? between(random, 1, 20) : between(random, 10, 500);
         cluster_wake(&self->cluster, i, s->start_at);
     }
 }

@@ -98,11 +98,15 @@ draw_recipe(p2p_random *random, uint64_t seed)
 {
     static char given[3][128];
     const double kind = below(random, 1), speedup = fmax(1, (double)number("SPEEDUP", 1));
-    const choice c = kind < 0.55   ? PICK(random, gossip)
-                     : kind < 0.85 ? PICK(random, with_root)
-                                   : PICK(random, robust);
-    const char *graph = kind < 0.55 ? PICK(random, graphs) : graphs[kind < 0.7 ? 0 : 1];
+    const char *graph = graphs[kind < 0.7 ? 0 : 1];
+    choice c;
 
+    if (kind < 0.55) {
+        c = PICK(random, gossip);
+        graph = PICK(random, graphs);
+    } else {
+        c = kind < 0.85 ? PICK(random, with_root) : PICK(random, robust);
+    }
     if (strcmp(c.method, "allreduce") == 0 && below(random, 1) < 0.6)
         graph = "ring";
     if (kind >= 0.85 && strcmp(c.method, "gd") != 0 && seed % 3 == 0)

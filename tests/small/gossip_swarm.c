@@ -103,10 +103,11 @@ main(int argc, char **argv)
 
     for (int i = 3; i < argc && st == P2P_OK; i++)
         st = take_setting(&config, argv[i]);
-    if (st == P2P_OK)
-        st = strcmp(argv[2], "keys") == 0  ? print_keys(nodes)
-             : strcmp(argv[2], "sim") == 0 ? run_all(&config, nodes)
-                                           : run_one(config, nodes, strtoul(argv[2], NULL, 10));
+    if (st == P2P_OK && strcmp(argv[2], "keys") == 0)
+        st = print_keys(nodes);
+    else if (st == P2P_OK)
+        st = strcmp(argv[2], "sim") == 0 ? run_all(&config, nodes)
+                                         : run_one(config, nodes, strtoul(argv[2], NULL, 10));
     if (st != P2P_OK)
         fprintf(stderr, "gossip_swarm: %s\n", p2p_last_error());
     p2p_swarm_destroy(&config.swarm);

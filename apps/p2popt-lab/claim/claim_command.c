@@ -185,7 +185,9 @@ run(int argc, char **argv)
     globfree(&installed);
     if (command_flush(&claim_command) != EXIT_OK)
         return EXIT_RUN;
-    return t.failure != EXIT_OK ? t.failure : t.unexpected > 0 ? EXIT_UNEXPECTED : EXIT_OK;
+    if (t.failure != EXIT_OK)
+        return t.failure;
+    return t.unexpected > 0 ? EXIT_UNEXPECTED : EXIT_OK;
 }
 
 static void

@@ -48,16 +48,14 @@ print_check(FILE *out, const claim_experiment *e, size_t f, const claim_check *c
 {
     static const char *const doubts[] = { "", ", but better tuning could change this",
                                           ", but more rounds could change this" };
+    static const char *const results[] = { "FAILS", "is undecided", "holds" };
     const int digits = digits_of(check->left.median, check->right.median);
 
     print_median(out, digits, check->left);
     fprintf(out, " %s ", e->claim->formulas[f].relation);
     print_median(out, digits, check->right);
-    fprintf(out, " %s (true for %zu of %zu seeds%s)",
-            check->result == P2P_BETTER  ? "holds"
-            : check->result == P2P_WORSE ? "FAILS"
-                                         : "is undecided",
-            check->holding, e->contest.seeds, doubts[check->doubt]);
+    fprintf(out, " %s (true for %zu of %zu seeds%s)", results[check->result - P2P_WORSE], check->holding,
+            e->contest.seeds, doubts[check->doubt]);
 }
 
 static void

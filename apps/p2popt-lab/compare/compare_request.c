@@ -114,7 +114,8 @@ describe_method(reader *r, int opt)
 {
     compare_request *self = r->request;
     compare_method *m = self->method_count > 0 ? &self->methods[self->method_count - 1] : &r->shared;
-    const char **field = opt == OPTION_COMPRESSOR ? &m->compressor : opt == OPTION_AS ? &m->label : &m->aggregator;
+    const char **spec = opt == OPTION_COMPRESSOR ? &m->compressor : &m->aggregator;
+    const char **field = opt == OPTION_AS ? &m->label : spec;
 
     if (*field != NULL || field == &r->shared.label)
         exit(command_usage_error(r->command, "--%s %s: expected its own --method before it", name_of(opt), optarg));

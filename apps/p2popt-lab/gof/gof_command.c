@@ -54,7 +54,9 @@ typedef struct {
 static const char *
 word_for(const fit *f, const gof_verdict *v)
 {
-    return v->p_value <= f->level ? "reject" : (double)v->users < v->needed ? "inconclusive" : "accept";
+    if (v->p_value <= f->level)
+        return "reject";
+    return (double)v->users < v->needed ? "inconclusive" : "accept";
 }
 
 static void

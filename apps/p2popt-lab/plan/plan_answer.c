@@ -22,7 +22,9 @@ sent(const plan_answer *self, const plan_row *r)
 static const char *
 busiest(const step_load *l)
 {
-    return l->network >= l->compute && l->network >= l->code ? "network" : l->compute >= l->code ? "compute" : "code";
+    if (l->network >= l->compute && l->network >= l->code)
+        return "network";
+    return l->compute >= l->code ? "compute" : "code";
 }
 
 static const plan_row *

@@ -60,19 +60,20 @@ step_sent(const step_compressor *c, double entries, const step_network *net)
     const double others = (double)net->nodes - 1, size = cost(c->bytes, entries);
     const double header = header_of(c, size, net), whole = header + size;
 
-    return c->pattern == STEP_ALL_REDUCE   ? 2 * others * (header + size / (double)net->nodes)
-           : c->pattern == STEP_ALL_GATHER ? whole * others
-           : c->pattern == STEP_GOSSIP     ? whole * (double)net->degree
-                                           : whole;
+    if (c->pattern == STEP_ALL_REDUCE)
+        return 2 * others * (header + size / (double)net->nodes);
+    if (c->pattern == STEP_ALL_GATHER)
+        return whole * others;
+    return c->pattern == STEP_GOSSIP ? whole * (double)net->degree : whole;
 }
 
 /* Messages that a node decodes. */
 static double
 decodes(const step_compressor *c, const step_network *net)
 {
-    return c->pattern == STEP_ALL_GATHER ? (double)net->nodes - 1
-           : c->pattern == STEP_GOSSIP   ? (double)net->degree
-                                         : 1;
+    if (c->pattern == STEP_ALL_GATHER)
+        return (double)net->nodes - 1;
+    return c->pattern == STEP_GOSSIP ? (double)net->degree : 1;
 }
 
 double

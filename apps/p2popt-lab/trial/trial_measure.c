@@ -37,8 +37,9 @@ read_trigger(trial_measure *m, char *words)
 p2p_status
 trial_measure_parse(trial_measure *out, char *words)
 {
-    *out = (trial_measure){ .field = strsep(&words, " ") };
-    out->reading = words == NULL ? MEASURE_FINAL : strcmp(words, "tail") == 0 ? MEASURE_TAIL : MEASURE_WHEN;
+    *out = (trial_measure){ .field = strsep(&words, " "), .reading = MEASURE_FINAL };
+    if (words != NULL)
+        out->reading = strcmp(words, "tail") == 0 ? MEASURE_TAIL : MEASURE_WHEN;
     if (out->field == NULL || (out->reading == MEASURE_WHEN && !read_trigger(out, words)))
         return p2p_fail(P2P_EPARSE, "expected FIELD, FIELD tail, or FIELD when FIELD <=|>= NUMBER");
     return P2P_OK;
@@ -123,7 +124,9 @@ trial_measure_shortfall(const trial_measure *self, const trial_outcome *outcome)
         return INFINITY;
     if (self->reading == MEASURE_WHEN)
         return (self->rising ? -1 : 1) * trial_reported(outcome, outcome->reports.count - 1, self->trigger);
-    return !isnan(gap) ? gap : !isnan(value) ? value : 0;
+    if (!isnan(gap))
+        return gap;
+    return isnan(value) ? 0 : value;
 }
 
 double

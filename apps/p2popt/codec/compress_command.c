@@ -72,10 +72,8 @@ takes_scale(const compress_figures *f, size_t count)
 static int
 measure(const arguments *a, p2p_view x, char **specs, size_t count)
 {
-    compress_subject subject = { a->source.path      ? a->source.path
-                                 : a->source.problem ? a->source.problem
-                                                     : a->source.generate,
-                                 x };
+    const char *origin = a->source.problem != NULL ? a->source.problem : a->source.generate;
+    compress_subject subject = { a->source.path != NULL ? a->source.path : origin, x };
     compress_figures *figures = calloc(count, sizeof *figures);
     p2p_status st = P2P_OK;
     int kept = 1;
@@ -387,7 +385,6 @@ run(int argc, char **argv)
     p2p_array vector;
     int opt, status;
     unsigned given = 0;
-    char **specs;
     p2p_status st;
 
     while ((opt = command_next_option(&compress_command, argc, argv)) != -1) {
@@ -395,7 +392,10 @@ run(int argc, char **argv)
         for (size_t i = 0; options[i].name != NULL; i++)
             given |= (unsigned)(options[i].code == opt) << i;
     }
-    a.mode = a.decode != NULL ? DECODE : a.encode != NULL ? ENCODE : MEASURE;
+    if (a.decode != NULL)
+        a.mode = DECODE;
+    else
+        a.mode = a.encode != NULL ? ENCODE : MEASURE;
     if ((status = check_arguments(&a, given, argc - optind)) != EXIT_OK)
         return status;
     command_protect(&compress_command, a.mode == ENCODE ? a.encode : a.output);
@@ -403,9 +403,12 @@ run(int argc, char **argv)
         return decode(&a);
     if ((st = compress_vector(&vector, &a.source)) != P2P_OK)
         return fail(st);
-    specs = a.compare ? argv + optind : (char **)&a.spec;
-    status = a.mode == ENCODE ? encode(&a, compress_view(&vector))
-                              : measure(&a, compress_view(&vector), specs, a.compare ? (size_t)(argc - optind) : 1);
+    if (a.mode == ENCODE)
+        status = encode(&a, compress_view(&vector));
+    else if (a.compare)
+        status = measure(&a, compress_view(&vector), argv + optind, (size_t)(argc - optind));
+    else
+        status = measure(&a, compress_view(&vector), (char **)&a.spec, 1);
     p2p_array_clear(&vector);
     return status;
 }

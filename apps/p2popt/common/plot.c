@@ -41,7 +41,9 @@ plot_event_between(double before, double after)
 {
     const double change = fmax(after, 0) - fmax(before, 0);
 
-    return change > 0 ? PLOT_FAILURE : change < 0 ? PLOT_RETURN : PLOT_NO_EVENT;
+    if (change > 0)
+        return PLOT_FAILURE;
+    return change < 0 ? PLOT_RETURN : PLOT_NO_EVENT;
 }
 
 /* ---- the script */
@@ -182,11 +184,9 @@ put_x_ticks(FILE *script, const plot_chart *chart, double centimetres)
     if (chart->x.logarithmic || !(high > low))
         return;
     const double least = (high - low) * 1.4 / centimetres, power = pow(10, floor(log10(least)));
+    const double coarse = least <= 5 * power ? 5 : 10;
 
-    fprintf(script, "set xtics %g\nset autoscale xfixmax\n",
-            power * (least <= 2 * power   ? 2
-                     : least <= 5 * power ? 5
-                                          : 10));
+    fprintf(script, "set xtics %g\nset autoscale xfixmax\n", power * (least <= 2 * power ? 2 : coarse));
 }
 
 static void
@@ -269,7 +269,9 @@ put_chart(FILE *script, const plot_chart *chart)
 static double
 place_of(const plot_axis *axis, double value)
 {
-    return !fits(axis, value) ? 0 : axis->logarithmic ? log10(value) : value;
+    if (!fits(axis, value))
+        return 0;
+    return axis->logarithmic ? log10(value) : value;
 }
 
 /* The range includes the value without an effect. A logarithmic axis gets ticks such as 0.5, 1 and 2. */

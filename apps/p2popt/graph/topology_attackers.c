@@ -8,8 +8,11 @@ static void
 print_cut(const uint32_t *cut, size_t size)
 {
     printf("; node%s", size == 1 ? "" : "s");
-    for (size_t i = 0; i < size; i++)
-        printf("%s %u", i == 0 ? "" : i + 1 < size ? "," : " and", cut[i]);
+    for (size_t i = 0; i < size; i++) {
+        if (i > 0)
+            fputs(i + 1 < size ? "," : " and", stdout);
+        printf(" %u", cut[i]);
+    }
     printf(" cut%s it apart", size == 1 ? "s" : "");
 }
 
@@ -122,16 +125,18 @@ check_weights(const p2p_topology *t, size_t attackers)
 {
     p2p_topology_figures f;
     double b;
+    const char *verdict = "proved for gts (2), cs-plus and nna (4)";
     p2p_status st = heaviest_attackers(t, attackers, &b);
 
     if (st != P2P_OK || (st = p2p_topology_measure(t, &f)) != P2P_OK)
         return st;
+    if (2 * b >= f.gap)
+        verdict = "no weighted rule tolerates the worst case";
+    else if (4 * b >= f.gap)
+        verdict = "proved for gts with known attackers (2), not for cs-plus and nna (4)";
     terminal_field(stdout, 11, "weights",
                    "b = %.3g next to one node at worst, mu_2 = %.3g of the whole graph, mu_2/b = %.3g: %s", b, f.gap,
-                   f.gap / b,
-                   2 * b >= f.gap   ? "no weighted rule tolerates the worst case"
-                   : 4 * b >= f.gap ? "proved for gts with known attackers (2), not for cs-plus and nna (4)"
-                                    : "proved for gts (2), cs-plus and nna (4)");
+                   f.gap / b, verdict);
     return P2P_OK;
 }
 

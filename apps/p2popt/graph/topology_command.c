@@ -458,12 +458,11 @@ run(int argc, char **argv)
         return command_usage_error(&topology_command, "expected make, convert, check, describe or draw");
     v = find_verb(argv[optind++]);
     refuse_others(v, given);
-    if (optind == argc || (!v->many && optind + 1 != argc))
-        return command_usage_error(&topology_command, "%s: expected %s, found %d operands", v->name,
-                                   v->many                  ? "at least one FILE"
-                                   : v->takes & TAKES_NODES ? "one SPEC"
-                                                            : "one FILE",
-                                   argc - optind);
+    if (v->many && optind == argc)
+        return command_usage_error(&topology_command, "%s: expected at least one FILE, found 0 operands", v->name);
+    if (!v->many && optind + 1 != argc)
+        return command_usage_error(&topology_command, "%s: expected one %s, found %d operands", v->name,
+                                   v->takes & TAKES_NODES ? "SPEC" : "FILE", argc - optind);
     command_protect(&topology_command, a.output);
     for (; optind < argc; optind++)
         if ((result = v->action(&a, argv[optind])) != EXIT_OK)

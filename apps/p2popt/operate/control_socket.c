@@ -161,9 +161,10 @@ open_socket(control_socket *self)
              listen(self->fd, 8) == 0;
 
     umask(before);
-    return ok ? P2P_OK
-              : p2p_fail(P2P_EIO, "control socket %s: %s", self->at.sun_path,
-                         errno == EADDRINUSE ? "there is a file, or another node listens" : strerror(errno));
+    if (ok)
+        return P2P_OK;
+    return p2p_fail(P2P_EIO, "control socket %s: %s", self->at.sun_path,
+                    errno == EADDRINUSE ? "there is a file, or another node listens" : strerror(errno));
 }
 
 int

@@ -27,7 +27,9 @@ ask(p2p_node *node, p2p_health *health)
 static const char *
 phase(const p2p_health *h)
 {
-    return h->end != P2P_END_NONE ? "ended" : h->running ? "running" : "connecting";
+    if (h->end != P2P_END_NONE)
+        return "ended";
+    return h->running ? "running" : "connecting";
 }
 
 /* ---- JSON */

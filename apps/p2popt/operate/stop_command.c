@@ -74,8 +74,10 @@ stop_over_network(const char *description, const char *certificate)
 
     if (st == P2P_OK && certificate != NULL)
         st = certificate_read(certificate, &identity);
-    status = st == P2P_OK ? stop_members(swarm, certificate != NULL ? &identity : NULL)
-                          : command_failure(&stop_command, st);
+    if (st == P2P_OK)
+        status = stop_members(swarm, certificate != NULL ? &identity : NULL);
+    else
+        status = command_failure(&stop_command, st);
     p2p_identity_clear(&identity);
     p2p_swarm_destroy(&swarm);
     return status;

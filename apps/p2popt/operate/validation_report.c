@@ -9,11 +9,11 @@ print_folds(const p2p_validation *v, FILE *out)
 
     while (best->lambda != v->lambda)
         best++;
-    fprintf(out, "cross-validation with %zu folds: lambda=%g has the least loss, %.4g%s\n", v->folds, v->lambda,
-            best->loss,
-            best == v->trials ? "; it is the largest lambda tried"
-            : best == last    ? "; it is the smallest lambda tried"
-                              : "");
+    fprintf(out, "cross-validation with %zu folds: lambda=%g has the least loss, %.4g", v->folds, v->lambda,
+            best->loss);
+    if (best == v->trials || best == last)
+        fprintf(out, "; it is the %s lambda tried", best == v->trials ? "largest" : "smallest");
+    fputc('\n', out);
 }
 
 static void

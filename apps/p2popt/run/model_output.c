@@ -7,7 +7,9 @@
 p2p_tolerance_state
 model_output_reached(int reached)
 {
-    return reached < 0 ? P2P_TOLERANCE_NONE : reached ? P2P_TOLERANCE_REACHED : P2P_TOLERANCE_MISSED;
+    if (reached < 0)
+        return P2P_TOLERANCE_NONE;
+    return reached ? P2P_TOLERANCE_REACHED : P2P_TOLERANCE_MISSED;
 }
 
 /* Both lists have space for all nodes. */

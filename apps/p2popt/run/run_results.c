@@ -243,10 +243,11 @@ print_verdict(const run_outcome *o)
         printf("f = %.3g, optimum unknown,", f->value);
     else
         printf("value unknown");
-    printf(" after %u rounds%s\n", (unsigned)f->round,
-           o->end == P2P_END_STOPPED             ? " (stopped)"
-           : reached > 0 && tolerance_of(o) <= 0 ? " (machine precision)"
-                                                 : "");
+    printf(" after %u rounds", (unsigned)f->round);
+    if (o->end == P2P_END_STOPPED)
+        puts(" (stopped)");
+    else
+        puts(reached > 0 && tolerance_of(o) <= 0 ? " (machine precision)" : "");
     if (tolerance_of(o) > 0)
         printf("tolerance %.3g, ", tolerance_of(o));
     if (!isnan(f->residual))

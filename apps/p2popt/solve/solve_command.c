@@ -162,9 +162,9 @@ open_parts(solution *s, const request *r)
 
     if (r->data != NULL && (st = data_file_read(&s->whole, r->data, r->shard)) != P2P_OK)
         return st;
-    s->count = r->nodes > 0                                       ? r->nodes
-               : s->whole != NULL && p2p_data_sites(s->whole) > 0 ? p2p_data_sites(s->whole)
-                                                                  : 1;
+    s->count = r->nodes;
+    if (s->count == 0)
+        s->count = s->whole != NULL && p2p_data_sites(s->whole) > 0 ? p2p_data_sites(s->whole) : 1;
     if ((st = p2p_objective_new(&s->objective, r->problem, s->whole, r->shard, s->count, r->seed)) != P2P_OK)
         return st;
     s->parts = p2p_objective_problems(s->objective, NULL);

@@ -46,7 +46,8 @@ http_address_parse(http_address *out, const char *option, const char *text)
 {
     const char *colon = strrchr(text, ':');
     const int has_both = colon != NULL && is_number(colon + 1);
-    const unsigned long port = strtoul(has_both ? colon + 1 : is_number(text) ? text : "0", NULL, 10);
+    const char *digits = has_both ? colon + 1 : text;
+    const unsigned long port = is_number(digits) ? strtoul(digits, NULL, 10) : 0;
 
     memset(out, 0, sizeof *out);
     out->option = option;

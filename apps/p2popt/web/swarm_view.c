@@ -208,7 +208,9 @@ node_state(const swarm_view *self, uint32_t rank)
         return n->last.running || seen_in_rounds(self, rank) ? "running" : "connecting";
     if (seen & 1u << P2P_NEIGHBOUR_GONE)
         return "ended";
-    return live ? "running" : n->silent ? "silent" : "unknown";
+    if (live)
+        return "running";
+    return n->silent ? "silent" : "unknown";
 }
 
 static json_t *

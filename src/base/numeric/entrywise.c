@@ -32,7 +32,8 @@ LOOP(at_least, z[i] = z[i] > a ? z[i] : a)
 LOOP(add_squares, z[i] += a * (x[i] * x[i]))
 LOOP(clear_where_sent, z[i] = x[i] != 0 ? 0 : z[i])
 LOOP(signs, z[i] = (real)((z[i] > 0) - (z[i] < 0)))
-LOOP(majority, const real coin = o.bits[i / 32] >> i % 32 & 1 ? -1 : 1; z[i] = z[i] > 0 ? 1 : z[i] < 0 ? -1 : coin)
+LOOP(majority, const real coin = o.bits[i / 32] >> i % 32 & 1 ? -1 : 1;
+     const real sign = (real)((z[i] > 0) - (z[i] < 0)); z[i] = sign != 0 ? sign : coin)
 LOOP(shift_by_sign, z[i] += z[i] >= 0 ? a : -b)
 LOOP(dithered_signs, z[i] = z[i] + a * (2 * x[i] - 1) >= 0 ? 1 : -1)
 

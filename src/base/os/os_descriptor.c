@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -100,7 +101,7 @@ set_option(int fd, int level, int name, int value)
 void
 p2pi_os_watch_connection(int fd, double seconds)
 {
-    const int idle = seconds < 1 ? 1 : seconds < 30 ? (int)seconds : 30;
+    const int idle = (int)fmax(1, fmin(seconds, 30));
 
     set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
     set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);

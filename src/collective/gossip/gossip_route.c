@@ -36,7 +36,9 @@ screened(const p2p_collective *c)
 {
     if (!c->comm->screening.gossip)
         return NULL;
-    return c->references != NULL ? c->references : c->flags & P2P_BY_RULE ? &c->used->decoded : NULL;
+    if (c->references != NULL)
+        return c->references;
+    return c->flags & P2P_BY_RULE ? &c->used->decoded : NULL;
 }
 
 static int

@@ -144,7 +144,10 @@ broadcast_model(const p2p_collective *c, unsigned stream)
 {
     p2pi_transfer model = { .flags = is_star(c) ? 0 : P2PI_LOCAL, .drawer = P2P_NODE_SHARED };
 
-    model.stream = c->flags & (P2P_REPLY | P2P_RELAY) ? REPLY_STREAM : stream > 0 ? stream - 1 : 0;
+    if (c->flags & (P2P_REPLY | P2P_RELAY))
+        model.stream = REPLY_STREAM;
+    else if (stream > 0)
+        model.stream = stream - 1;
     if (c->flags & P2P_REPLY)
         model.drawer = (uint32_t)c->comm->group.nodes;
     if (c->flags & P2P_EACH) {
@@ -225,8 +228,9 @@ take_from_root(const p2p_collective *c, p2p_vec z)
 {
     const p2pi_group *g = &c->comm->group;
     const p2p_status st = is_root(c) ? P2P_OK : p2pi_group_need_root(g);
+    const size_t root = is_root(c) ? g->degree : 0;
 
-    return st == P2P_OK ? p2pi_relay_get(c->used, is_root(c) ? g->degree : 0, z) : st;
+    return st == P2P_OK ? p2pi_relay_get(c->used, root, z) : st;
 }
 
 static p2p_status

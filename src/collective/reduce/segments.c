@@ -8,7 +8,9 @@
 size_t
 p2pi_segment_hops(const p2pi_group *g)
 {
-    return g->graph == P2PI_STAR ? 2 : g->graph == P2PI_RING ? 2 * (g->nodes - 1) : 1;
+    if (g->graph == P2PI_STAR)
+        return 2;
+    return g->graph == P2PI_RING ? 2 * (g->nodes - 1) : 1;
 }
 
 p2pi_segment

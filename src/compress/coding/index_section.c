@@ -224,10 +224,12 @@ read_gaps(p2pi_bit_reader *r, p2pi_index_mode mode, unsigned parameter, size_t k
     if (mode == P2PI_INDEX_RICE && !p2pi_rice_read(r, k, parameter, (uint32_t)d, index))
         return refuse("an index passes the dimension");
     for (size_t j = 0; j < k; j++) {
-        uint64_t gap = mode == P2PI_INDEX_GAPS    ? p2pi_get_bits(r, parameter)
-                       : mode == P2PI_INDEX_GAMMA ? p2pi_get_gamma(r, 32) - 1
-                                                  : index[j];
+        uint64_t gap;
 
+        if (mode == P2PI_INDEX_GAPS)
+            gap = p2pi_get_bits(r, parameter);
+        else
+            gap = mode == P2PI_INDEX_GAMMA ? p2pi_get_gamma(r, 32) - 1 : index[j];
         if (gap >= d - next)
             return refuse("an index passes the dimension");
         index[j] = (uint32_t)(next + gap);
@@ -260,9 +262,12 @@ p2pi_index_read(const uint8_t **at, const uint8_t *end, size_t k, size_t d, uint
             return refuse("the parameter is missing or above 32");
     }
     r = p2pi_bit_reader_of(*at, (size_t)(end - *at));
-    st = mode == P2PI_INDEX_BITMAP  ? read_bitmap(&r, k, d, index)
-         : mode == P2PI_INDEX_FIXED ? read_fixed(&r, k, d, index)
-                                    : read_gaps(&r, (p2pi_index_mode)mode, parameter, k, d, index);
+    if (mode == P2PI_INDEX_BITMAP)
+        st = read_bitmap(&r, k, d, index);
+    else if (mode == P2PI_INDEX_FIXED)
+        st = read_fixed(&r, k, d, index);
+    else
+        st = read_gaps(&r, (p2pi_index_mode)mode, parameter, k, d, index);
     if (st == P2P_OK && !p2pi_bits_close(&r, at))
         st = refuse("truncated, or its padding is not zero");
     return st;

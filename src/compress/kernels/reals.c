@@ -92,10 +92,10 @@ static double
 f16_value(uint16_t pattern)
 {
     int exponent = pattern >> 10 & 31, mantissa = pattern & 1023;
-    double a = exponent == 31  ? (mantissa ? NAN : INFINITY)
-               : exponent == 0 ? ldexp(mantissa, -24)
-                               : ldexp(mantissa + 1024, exponent - 25);
+    double a = exponent == 0 ? ldexp(mantissa, -24) : ldexp(mantissa + 1024, exponent - 25);
 
+    if (exponent == 31)
+        a = mantissa ? NAN : INFINITY;
     return pattern & 0x8000 ? -a : a;
 }
 

@@ -106,7 +106,9 @@ scores_and_factor(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
     const greedy *g = (const greedy *)self;
 
     (void)env;
-    return stage == 0 ? g->side : stage == 1 ? self->rank * g->length : 0;
+    if (stage == 0)
+        return g->side;
+    return stage == 1 ? self->rank * g->length : 0;
 }
 
 static void

@@ -34,7 +34,9 @@ static size_t
 both_factors(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
 {
     (void)env;
-    return stage < 2 ? self->rank * (stage == 0 ? self->rows : self->cols) : 0;
+    if (stage >= 2)
+        return 0;
+    return self->rank * (stage == 0 ? self->rows : self->cols);
 }
 
 static void
@@ -72,7 +74,9 @@ renews_p(const p2pi_low_rank *self, const p2p_env *env)
 static size_t
 one_factor(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
 {
-    return stage == 0 ? self->rank * (renews_p(self, env) ? self->rows : self->cols) : 0;
+    if (stage > 0)
+        return 0;
+    return self->rank * (renews_p(self, env) ? self->rows : self->cols);
 }
 
 static void

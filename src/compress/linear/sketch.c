@@ -236,7 +236,10 @@ sketch_open(p2pi_codec *c, p2pi_arena *arena)
     w->k = o->k.share > 0 || o->k.count > 0 ? p2p_count_of(o->k, d) : 0;
     if ((st = check_options(w, o)) != P2P_OK)
         return st;
-    self->vt = o->second ? &exact_sketch : o->memory ? &keeping_sketch : &count_sketch;
+    if (o->second)
+        self->vt = &exact_sketch;
+    else
+        self->vt = o->memory ? &keeping_sketch : &count_sketch;
     self->late = o->second ? w->k : 0;
     self->frame = (p2pi_reals_frame){ .head = p2pi_codec_head(c, P2PI_FLAG_SHARED),
                                       .params = 2,

@@ -142,7 +142,9 @@ typedef struct p2pi_quantiser_vt {
 static inline size_t
 p2pi_quantiser_scales(const p2pi_quantiser *q, size_t k)
 {
-    return k == 0 ? 0 : q->vt->scales != NULL ? q->vt->scales(q, k) : q->scales;
+    if (k == 0)
+        return 0;
+    return q->vt->scales != NULL ? q->vt->scales(q, k) : q->scales;
 }
 
 /** Number of symbols for k values, k >= 0. */

@@ -21,11 +21,12 @@ typedef struct {
 static p2p_status
 sign_open(p2pi_quantiser *self)
 {
+    static const p2pi_norm norms[] = { P2PI_NORM_1, P2PI_NORM_2, P2PI_NORM_NONE }; /* of the option norm */
     const sign_param *o = self->param;
 
     self->largest = 1;
     self->plain_symbols = 1;
-    self->norm = o->norm == NORM_L1 ? P2PI_NORM_1 : o->norm == NORM_L2 ? P2PI_NORM_2 : P2PI_NORM_NONE;
+    self->norm = norms[o->norm];
     self->needs_scale = o->norm == NORM_NONE;
     if (o->norm == NORM_NONE && o->vt != 0)
         return p2p_fail(P2P_EINVAL, "compressor \"sign\": vt needs a scale in the message: norm=none sends none");

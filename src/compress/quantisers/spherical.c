@@ -56,7 +56,7 @@ sine_integral(double n, double end)
     double sum = 0;
 
     for (int i = 0; i <= INTERVALS; i++)
-        sum += (i == 0 || i == INTERVALS ? 1 : i % 2 ? 4 : 2) * pow(sin(end * i / INTERVALS), n);
+        sum += (i == 0 || i == INTERVALS ? 1 : 2 + 2 * (i % 2)) * pow(sin(end * i / INTERVALS), n);
     return sum * end / INTERVALS / 3;
 }
 
@@ -123,8 +123,10 @@ spherical_open(p2pi_quantiser *self)
     self->largest = (uint32_t)(w->log ? RADII * w->tries : w->tries) - 1;
     spherical_constants(self, o);
     self->reach = w->gain[w->block];
-    self->symbol_bits =
-        w->one ? log2((double)w->tries) : log2(1 / cap_share(w->block, w->g)) + 1.5 + (w->log ? RADIUS_BITS : 0);
+    if (w->one)
+        self->symbol_bits = log2((double)w->tries);
+    else
+        self->symbol_bits = log2(1 / cap_share(w->block, w->g)) + 1.5 + (w->log ? RADIUS_BITS : 0);
     self->zero_is_free = 1;
     return P2P_OK;
 }
@@ -352,7 +354,8 @@ spherical_restore(p2pi_quantiser *self, const uint32_t *symbol, size_t k)
     enter_round(self);
     for (size_t at = 0, i = 0; at < k; at += w->block, i++) {
         size_t b = k - at < w->block ? k - at : w->block, m = w->log ? symbol[i] / RADII : symbol[i];
-        double rho = w->log ? radius(self->scale[0], symbol[i] % RADII) : self->scale[w->one ? 0 : i];
+        const double scale = self->scale[w->log || w->one ? 0 : i];
+        double rho = w->log ? radius(scale, symbol[i] % RADII) : scale;
         const double *s = direction_at(w, m);
         double factor = rho * w->gain[b], length = length_of(w, m, b);
 

@@ -178,12 +178,12 @@ steps_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, 
     for (size_t b = 0; b < blocks; b++)
         for (size_t j = p2pi_steps_block(o, d, b); j < p2pi_steps_block(o, d, b + 1); j++) {
             const uint64_t negative = p2pi_get_bits(&r, 1), level = p2pi_get_bits(&r, width(self->h[j]));
+            const double sign = negative ? -1 : 1;
 
             if (self->norm[b] < 0 || (double)level > ceil(1 / self->h[j]) || (negative && level == 0))
                 return p2p_fail(P2P_EPROTO, "message: entry %zu has an invalid code", j);
             /* An entry of no weight has an infinite step. */
-            p2p_vec_set(self->value, j,
-                        level > 0 ? (negative ? -1 : 1) * (self->norm[b] * self->h[j]) * (double)level : 0);
+            p2p_vec_set(self->value, j, level > 0 ? sign * (self->norm[b] * self->h[j]) * (double)level : 0);
         }
     if (p2p_vec_first_nonfinite(p2p_view_of(self->value)) < d)
         return p2p_fail(P2P_EPROTO, "message: an entry would not be finite");

@@ -85,8 +85,7 @@ sampled_threshold(sampling *w, p2p_view x, double u)
         w->reached[w->value.dim++] = (uint32_t)i;
     p2pi_gather(x, w->reached, 1, w->value);
     rank = (size_t)ceil((double)(w->value.dim * w->k) / (double)x.dim);
-    rank = rank < 1 ? 1 : rank > w->value.dim ? w->value.dim : rank;
-    return ranked(w, rank);
+    return ranked(w, (size_t)fmax(1, fmin((double)rank, (double)w->value.dim)));
 }
 
 /* The k largest of those that have reached the threshold, in place. */

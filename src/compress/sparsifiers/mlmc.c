@@ -252,8 +252,11 @@ planes_dequantise(const p2pi_quantiser *self, const uint32_t *symbol, size_t at,
     const double v = self->scale[0] * self->reach;
 
     (void)at;
-    for (size_t i = 0; i < y.dim; i++)
-        p2p_vec_set(y, i, symbol[i] == 0 ? 0 : symbol[i] == 1 ? -v : v);
+    for (size_t i = 0; i < y.dim; i++) {
+        const double value = symbol[i] == 1 ? -v : v;
+
+        p2p_vec_set(y, i, symbol[i] == 0 ? 0 : value);
+    }
 }
 
 static const p2pi_quantiser_vt planes_vt = {

@@ -160,7 +160,10 @@ move_on(variance *w)
         double sent = p2p_vec_get(p2p_view_of(w->sent), i), r = p2p_vec_get(p2p_view_of(w->next_r), i);
 
         p2p_vec_set(w->v, i, sent != 0 ? 0 : w->o->zeta * p2p_vec_get(p2p_view_of(w->next_v), i));
-        p2p_vec_set(w->r, i, w->o->ef ? r - sent : sent != 0 ? 0 : r);
+        if (w->o->ef)
+            p2p_vec_set(w->r, i, r - sent);
+        else
+            p2p_vec_set(w->r, i, sent != 0 ? 0 : r);
     }
 }
 

@@ -48,7 +48,7 @@ rows_for(const p2pi_lhc *w, double entries)
 {
     const double rows = ceil(ceil(w->o->cells * entries) / (double)(P2PI_PEEL_TABLES * w->lanes));
 
-    return rows < 1 ? 1 : rows < UINT32_MAX ? (size_t)rows : UINT32_MAX;
+    return (size_t)fmax(1, fmin(rows, UINT32_MAX));
 }
 
 static size_t

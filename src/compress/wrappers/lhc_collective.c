@@ -20,7 +20,9 @@ enum { SALTS = 16 };
 static size_t
 kind_of(const p2pi_lhc *w, size_t stage)
 {
-    return w->rows == 0 ? VALUES : w->integers ? stage : stage + 1;
+    if (w->rows == 0)
+        return VALUES;
+    return w->integers ? stage : stage + 1;
 }
 
 void

@@ -122,7 +122,9 @@ median(const double v[P2PI_PEEL_TABLES])
 {
     const double low = v[0] < v[1] ? v[0] : v[1], high = v[0] < v[1] ? v[1] : v[0];
 
-    return v[2] < low ? low : v[2] > high ? high : v[2];
+    if (v[2] < low)
+        return low;
+    return v[2] > high ? high : v[2];
 }
 
 void
@@ -158,7 +160,9 @@ integer_median(const uint64_t v[P2PI_PEEL_TABLES])
     const int64_t a = (int64_t)v[0], b = (int64_t)v[1], c = (int64_t)v[2];
     const int64_t low = a < b ? a : b, high = a < b ? b : a;
 
-    return c < low ? low : c > high ? high : c;
+    if (c < low)
+        return low;
+    return c > high ? high : c;
 }
 
 void

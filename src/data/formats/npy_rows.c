@@ -56,10 +56,10 @@ add_column(p2pi_grid *grid, size_t k, const p2pi_stored_array *a, size_t i)
     if (p2pi_npy_is_text(field))
         self->texts[k] = self->columns[k].text = p2pi_arena_take(grid->arena, field->size + 1);
     snprintf(name, sizeof name, "%s_%zu", a->name, i + 1);
-    if (grid->names != NULL)
-        grid->names[k] = field->name[0]     ? field->name
-                         : width_of(a) == 1 ? a->name
-                                            : p2pi_arena_text(grid->arena, name);
+    if (grid->names != NULL && field->name[0] != '\0')
+        grid->names[k] = field->name;
+    else if (grid->names != NULL)
+        grid->names[k] = width_of(a) == 1 ? a->name : p2pi_arena_text(grid->arena, name);
 }
 
 static p2p_status

@@ -436,10 +436,11 @@ p2pi_roles_match(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *gr
     else if (st == P2P_OK)
         st = named ? match_names(&self, schema) : match_order(&self, format, schema);
     for (size_t i = 0; i < out->count && st == P2P_OK; i++) {
-        const size_t levels = i == 0 ? schema->label.level_count : count > 0 ? schema->columns[i - 1].level_count : 0;
+        const int has_levels =
+            i == 0 ? schema->label.level_count > 0 : count > 0 && schema->columns[i - 1].level_count > 0;
 
         if (out->used[i] != P2PI_NO_COLUMN)
-            out->types[out->used[i]] = levels > 0 ? P2PI_CATEGORIES : P2PI_NUMBERS;
+            out->types[out->used[i]] = has_levels ? P2PI_CATEGORIES : P2PI_NUMBERS;
     }
     return st;
 }

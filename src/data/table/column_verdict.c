@@ -105,5 +105,7 @@ p2pi_column_verdict(const p2pi_survey *survey, size_t i)
         return P2PI_COLUMN_PLAIN;
     if (c->distinct_numbers > FEW && c->levels.count <= FEW && c->words < c->numbers)
         return P2PI_COLUMN_SPOILED;
-    return is_free_text(c) ? P2PI_COLUMN_FREE_TEXT : c->numbers > 0 ? P2PI_COLUMN_CODES : P2PI_COLUMN_PLAIN;
+    if (is_free_text(c))
+        return P2PI_COLUMN_FREE_TEXT;
+    return c->numbers > 0 ? P2PI_COLUMN_CODES : P2PI_COLUMN_PLAIN;
 }

@@ -27,7 +27,9 @@ d_point(void *instance, p2p_context *m)
     gossip_eg *self = instance;
 
     m->draw = 2 * m->round + (m->pass > 0);
-    return m->pass % (size_t)self->mixes == 0 ? p2p_view_of(m->pass > 0 ? self->h : m->x) : p2p_nothing;
+    if (m->pass % (size_t)self->mixes != 0)
+        return p2p_nothing;
+    return p2p_view_of(m->pass > 0 ? self->h : m->x);
 }
 
 static p2p_status

@@ -10,7 +10,9 @@ half_point(void *instance, p2p_context *m)
     p2pi_inner_game *self = instance;
     const size_t i = m->pass - self->before;
 
-    return p2p_view_of(i == 0 ? m->x : i % 2 == 0 ? self->u : self->h);
+    if (i == 0)
+        return p2p_view_of(m->x);
+    return p2p_view_of(i % 2 == 0 ? self->u : self->h);
 }
 
 /* z = P(u - eta (F_0(at) + base + (at - c) / step)) */

@@ -130,7 +130,9 @@ is_valid(const p2pi_admm_edge *self, const offer *theirs)
 static double
 mean_rho(double weight, double own, double other)
 {
-    return weight == 1 ? own : weight == 0 ? other : sqrt(own * other);
+    if (weight == 1)
+        return own;
+    return weight == 0 ? other : sqrt(own * other);
 }
 
 static void

@@ -24,9 +24,10 @@ p2pi_chebyshev_rate(const p2pi_chebyshev *self, int64_t hops)
 p2p_status
 p2pi_chebyshev_receive(p2pi_chebyshev *self, p2p_context *m, size_t hop, p2p_vec v)
 {
+    const double before = hop == 1 ? 2 : self->w;
     p2p_status st;
 
-    self->w = hop == 0 ? 1 : 1 / (1 - self->rho * self->rho * (hop == 1 ? 2 : self->w) / 4);
+    self->w = hop == 0 ? 1 : 1 / (1 - self->rho * self->rho * before / 4);
     p2p_duals_blend(m, self->d, self->w - 1, NULL, 0);
     if ((st = p2p_laplacian(m, self->mix, self->w * self->gain, self->d, (p2p_vec){ NULL, v.dim, v.type })) == P2P_OK)
         p2p_vec_axpy(v, -1, p2p_duals_sum(m, self->d));

@@ -33,11 +33,11 @@ radius_of(const p2pi_trust_region *self, uint32_t round, p2p_view g)
 {
     const p2p_view last = p2p_view_of(self->last);
     const double safe = p2p_vec_norm2(g) / (32 * (double)g.dim), slope = p2p_vec_dot(g, last);
-    const double shrink = round < LATE_ROUND ? 0.5 : 0.3;
+    const double shrink = round < LATE_ROUND ? 0.5 : 0.3, grow = slope < self->slope / 2 ? 1 : 2;
 
     if (self->shift == 0)
         return 100 * p2p_vec_norm2(g);
-    return fmax(safe, p2p_vec_norm2(last) * (slope < 0 ? shrink : slope < self->slope / 2 ? 1 : 2));
+    return fmax(safe, p2p_vec_norm2(last) * (slope < 0 ? shrink : grow));
 }
 
 /* Returns the length of the direction, or infinity. The larger diagonal hides rounding errors if H is singular. */

@@ -39,8 +39,10 @@ choose_defaults(p2pi_levels_options *options, unsigned problem)
 {
     const int network = (problem & P2P_PROBLEM_NETWORK) != 0;
 
-    if (options->tau == P2P_AUTO_INT)
-        options->tau = problem & P2P_PROBLEM_UPDATES ? 1 : network ? 30 : 4;
+    if (options->tau == P2P_AUTO_INT && (problem & P2P_PROBLEM_UPDATES))
+        options->tau = 1;
+    else if (options->tau == P2P_AUTO_INT)
+        options->tau = network ? 30 : 4;
     if (strcmp(options->inner.s, "auto") == 0)
         strcpy(options->inner.s, network ? "adamw" : "sgd");
 }

@@ -174,8 +174,9 @@ mcm_start(void *instance, p2p_context *m)
     p2pi_if_auto(&self->alpha_down, 1 / fmax(1, fmin(8 * self->omega_down, 2 * (1 + self->omega_down))));
     config.rate = self->alpha_down;
     config.flags = each ? P2P_EACH : 0;
-    st = p2pi_open_down(self, m, config);
-    return st == P2P_OK ? p2pi_copy_of_x(m, "w", each ? P2P_OWN : P2P_COMMON, &self->w) : st;
+    if ((st = p2pi_open_down(self, m, config)) != P2P_OK)
+        return st;
+    return p2pi_copy_of_x(m, "w", each ? P2P_OWN : P2P_COMMON, &self->w);
 }
 
 const p2pi_link p2pi_down_mcm = { mcm_start, p2pi_send_model, mcm_receive, .separable = 1 };

@@ -218,7 +218,12 @@ p2pi_optimiser_step(p2pi_optimiser *self, p2p_vec x, p2p_vec g, double lr)
         p2p_vec_scale(x, 1 - lr * p->wd);
     else if (decays)
         p2p_vec_axpy(g, p->wd, p2p_view_of(x));
-    (p->kind >= LAMB ? step_layers : p->kind >= ADAM ? step_moments : step_momentum)(self, x, g, lr);
+    if (p->kind >= LAMB)
+        step_layers(self, x, g, lr);
+    else if (p->kind >= ADAM)
+        step_moments(self, x, g, lr);
+    else
+        step_momentum(self, x, g, lr);
 }
 
 int

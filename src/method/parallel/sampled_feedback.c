@@ -126,10 +126,12 @@ loopless_point(void *instance, p2p_context *m)
 {
     const loopless *self = instance;
 
-    if (!moves_w(self, m))
-        return m->pass == AT_W ? p2p_view_of(self->w) : m->pass == AT_X ? p2pi_model(&self->base, m) : p2p_nothing;
-    m->draw = P2P_ALL_SAMPLES;
-    p2p_vec_copy(self->w, p2pi_model(&self->base, m));
+    if (moves_w(self, m)) {
+        m->draw = P2P_ALL_SAMPLES;
+        p2p_vec_copy(self->w, p2pi_model(&self->base, m));
+    } else if (m->pass != AT_W) {
+        return m->pass == AT_X ? p2pi_model(&self->base, m) : p2p_nothing;
+    }
     return p2p_view_of(self->w);
 }
 

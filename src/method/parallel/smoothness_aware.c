@@ -112,11 +112,11 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
     p2pi_aware *self = instance;
     const int diana = self->base.row.up == &p2pi_up_reference;
     const double L = at->smoothness, most = diana && at->batch == 0 ? fmin(1.9, 2 / (1 + at->convexity / L)) : 1;
+    const double excess = (diana ? 6 : 2) * self->excess;
 
     p2pi_if_auto(&self->base.lam, 1 / (1 + p2pi_omega(c)));
     self->base.nu = 1;
-    return L > 0 ? most / (1 + (diana ? 6 : 2) * self->excess / (p2pi_independent_senders(c, (double)at->nodes) * L))
-                 : 1;
+    return L > 0 ? most / (1 + excess / (p2pi_independent_senders(c, (double)at->nodes) * L)) : 1;
 }
 
 static const p2pi_source source = { .agreed = p2pi_aware_agreed };

@@ -59,9 +59,10 @@ send_from(three_point *self, p2p_context *m, p2p_collective *c, p2p_view from)
 static p2p_status
 send_after_whole(three_point *self, p2p_context *m, p2p_view b, p2p_view h)
 {
+    const p2p_view from = b.data != NULL ? b : h;
     p2p_status st = p2p_send(m, self->whole, b);
 
-    return st == P2P_OK ? send_from(self, m, self->last, b.data != NULL ? b : h) : st;
+    return st == P2P_OK ? send_from(self, m, self->last, from) : st;
 }
 
 /* Send q = Q(x - from), then C(x - h - q). */

@@ -95,9 +95,9 @@ p2p_status
 p2pi_send_up(void *instance, p2p_context *m)
 {
     const p2pi_compose *self = instance;
+    const p2p_vec g = self->delay ? self->late : m->g;
 
-    return p2p_send(m, collective_now(self, m),
-                    self->absent ? p2p_nothing : p2p_view_of(self->delay ? self->late : m->g));
+    return p2p_send(m, collective_now(self, m), self->absent ? p2p_nothing : p2p_view_of(g));
 }
 
 p2p_status

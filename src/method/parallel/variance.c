@@ -91,7 +91,10 @@ decide(variance *self, const p2p_layer *layer, p2p_vec v)
         const double e = p2p_vec_get(sums, j), s = p2p_vec_get(squares, j);
         const int sent = is_certain(self, e, s) && (!pow2 || exponent_of(e) >= largest - DOUBLINGS);
 
-        p2p_vec_set(v, j, !sent ? 0 : pow2 ? copysign(ldexp(1, exponent_of(e)), e) : e);
+        if (sent && pow2)
+            p2p_vec_set(v, j, copysign(ldexp(1, exponent_of(e)), e));
+        else
+            p2p_vec_set(v, j, sent ? e : 0);
         p2p_vec_set(self->e, j, sent ? 0 : e);
         p2p_vec_set(self->s, j, sent ? 0 : self->zeta * s);
     }

@@ -61,7 +61,9 @@ entity_code(p2pi_span entity)
 
     if (entity.len > 2 && entity.at[1] == '#')
         return p2pi_token_size((p2pi_span){ entity.at + 2, entity.len - 2 }, 1, 0x10FFFF, &code) ? code : 0;
-    return p2pi_span_is(entity, "&amp") ? '&' : p2pi_span_is(entity, "&quot") ? '"' : 0;
+    if (p2pi_span_is(entity, "&amp"))
+        return '&';
+    return p2pi_span_is(entity, "&quot") ? '"' : 0;
 }
 
 static size_t

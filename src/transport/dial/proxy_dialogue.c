@@ -100,7 +100,9 @@ skip_address(p2pi_stream *stream)
         return st;
     if (start[1] != IPV4 && start[1] != IPV6 && start[1] != NAME)
         return p2p_fail(P2P_EPROTO, "its reply has the address type %u: expected 1, 3 or 4", start[1]);
-    return p2pi_stream_read(stream, rest, (start[1] == NAME ? start[2] : start[1] == IPV4 ? 3u : 15u) + 2);
+    if (start[1] == NAME)
+        return p2pi_stream_read(stream, rest, start[2] + 2u);
+    return p2pi_stream_read(stream, rest, (start[1] == IPV4 ? 3u : 15u) + 2);
 }
 
 static p2p_status
@@ -108,12 +110,13 @@ ask_socks(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *to)
 {
     static const char *const reasons[] = { "general failure",  "not allowed by its rules", "network unreachable",
                                            "host unreachable", "connection refused",       "no answer" };
-    uint8_t request[4 + sizeof to->host + 2] = { VERSION, CONNECT, 0 }, reply[2];
+    uint8_t request[4 + sizeof to->host + 2] = { VERSION, CONNECT, 0, NAME }, reply[2];
     const size_t size = p2pi_address_bytes(to->host, request + 4);
     uint8_t *port = size > 0 ? request + 4 + size : put_text(request + 4, to->host);
     p2p_status st;
 
-    request[3] = size == 0 ? NAME : size == 4 ? IPV4 : IPV6;
+    if (size > 0)
+        request[3] = size == 4 ? IPV4 : IPV6;
     port[0] = (uint8_t)(to->port >> 8);
     port[1] = (uint8_t)to->port;
     if ((st = log_in(stream, proxy)) != P2P_OK || (st = exchange(stream, request, port + 2, reply)) != P2P_OK)

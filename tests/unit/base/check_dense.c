@@ -72,8 +72,9 @@ eigenvalues(int form, size_t n, double *a, double *values)
 {
     double work[3 * N];
 
-    return form == 0 ? p2pi_dense_plain_eigenvalues(n, a, values)
-                     : p2pi_dense_eigenvalues(n, a, values, form == 1 ? work : NULL);
+    if (form == 0)
+        return p2pi_dense_plain_eigenvalues(n, a, values);
+    return p2pi_dense_eigenvalues(n, a, values, form == 1 ? work : NULL);
 }
 
 /* A = Q diag(wanted) Q with the symmetric orthogonal matrix of the sine transform, or with Q = I. */

@@ -82,7 +82,9 @@ draw(int kind, uint64_t *state)
 
     if (kind == DIVERGING && uniform(state) < 0.2)
         return INFINITY;
-    return kind == SKEWED ? exp(3 * z) : kind == COUNTED ? round(20 + z) : 20 + z;
+    if (kind == SKEWED)
+        return exp(3 * z);
+    return kind == COUNTED ? round(20 + z) : 20 + z;
 }
 
 /* Returns the fraction of "better", if b has the distribution of a times the factor. */

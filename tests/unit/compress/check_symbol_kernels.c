@@ -34,7 +34,9 @@ entry(size_t i, p2p_dtype type)
     double v = i < sizeof ends / sizeof *ends ? ends[i] : ldexp(1 + words[i] * 0x1p-32, (int)(words[i] % 40) - 20);
 
     v = i % 3 == 0 ? -v : v;
-    return v == 0 ? 0 : type == P2P_F32 ? (double)(float)v : v;
+    if (v == 0)
+        return 0;
+    return type == P2P_F32 ? (double)(float)v : v;
 }
 
 /* 0 for 0, else the exponent field, one more where the fraction is above u. */

@@ -25,7 +25,10 @@ write_table(uint64_t seed, int cells[ROWS][COLUMNS])
 
         p2p_random_permutation(&random, ROWS, order);
         for (size_t j = 0; j < ROWS; j++)
-            cells[order[j]][i] = j < rare[i] ? (is_text ? 3 : 1) : is_text ? (int)(j % 3) : 0;
+            if (is_text)
+                cells[order[j]][i] = j < rare[i] ? 3 : (int)(j % 3);
+            else
+                cells[order[j]][i] = j < rare[i];
     }
     fputs("y,a,b,c\n", file);
     for (size_t j = 0; j < ROWS; j++)

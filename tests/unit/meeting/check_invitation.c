@@ -166,7 +166,9 @@ refuse_a(void *user, const p2p_card *guest, const char *code, int again)
 {
     (void)user;
     snprintf(shown_code, sizeof shown_code, "%s", code);
-    return !again ? P2P_ETIMEDOUT : strcmp(guest->name, "a") == 0 ? P2P_EREFUSED : P2P_OK;
+    if (!again)
+        return P2P_ETIMEDOUT;
+    return strcmp(guest->name, "a") == 0 ? P2P_EREFUSED : P2P_OK;
 }
 
 START_TEST(the_invitation_goes_on_after_each_no)

@@ -112,6 +112,7 @@ static void
 judge_block(run *r, size_t block)
 {
     const int exact = (r->row->method->traits & P2P_METHOD_EXACT) != 0;
+    const size_t fewest = exact ? EXACT_BLOCKS : 4;
 
     r->error = 0;
     for (size_t k = 0; k < LOOKS; k++)
@@ -120,7 +121,7 @@ judge_block(run *r, size_t block)
         r->goal = fmax(r->row->tolerance, fmin(r->goal, r->error / 2));
     if (block > 5 && !(r->error <= r->first))
         r->defect = "diverges";
-    else if (r->row->may_stall ? block > 5 : block >= (exact ? EXACT_BLOCKS : 4) && r->error <= r->goal)
+    else if (r->row->may_stall ? block > 5 : block >= fewest && r->error <= r->goal)
         r->defect = NULL;
     else
         return;

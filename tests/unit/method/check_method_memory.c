@@ -66,7 +66,7 @@ open_problems(size_t kind)
     for (size_t i = 0; i < NODES; i++) {
         p2p_random_normal(&r, ROWS * FEATURES, a);
         for (size_t j = 0; j < ROWS; j++)
-            labels[j] = kinds[kind].classes == 2 ? (j % 2 ? 1 : -1) : (double)(j % 3);
+            labels[j] = kinds[kind].classes == 2 ? 2 * (double)(j % 2) - 1 : (double)(j % 3);
         if (kinds[kind].classes > 0)
             ck_ok(p2p_data_from_dense(&data[i], ROWS, FEATURES, a, labels));
         ck_ok(strcmp(kinds[kind].spec, "local") == 0

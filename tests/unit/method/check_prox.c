@@ -108,7 +108,7 @@ START_TEST(composite_problems_are_solved)
         for (size_t i = 0; i < t.n; i++)
             D += t.diagonal[i][k] / (double)t.n;
         if (_i < 4)
-            t.optimum[k] = x > 0.5 / D ? x - 0.5 / D : x < -0.5 / D ? x + 0.5 / D : 0;
+            t.optimum[k] = fabs(x) > 0.5 / D ? x - copysign(0.5 / D, x) : 0;
         else
             t.optimum[k] = fmin(0.1, fmax(0, x));
     }

@@ -117,7 +117,8 @@ expect_one_model(const int *present, int exact)
 
 START_TEST(the_others_continue_and_take_the_node_back)
 {
-    const size_t k = (size_t)_i / 2, failed = _i % 2 ? 3 : strstr(methods[k].topology, "star") != NULL ? 4 : 0;
+    const size_t k = (size_t)_i / 2, other = strstr(methods[k].topology, "star") != NULL ? 4 : 0;
+    const size_t failed = _i % 2 ? 3 : other;
     int present[NODES] = { 1, 1, 1, 1, 1 };
 
     start(KEYS(methods[k].method, methods[k].compressor, methods[k].topology));

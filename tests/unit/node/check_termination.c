@@ -92,8 +92,9 @@ START_TEST(a_request_reaches_all)
     for (uint32_t who = 0; who < g->n; who++) {
         for (uint32_t i = 0; i < g->n; i++) {
             votes_from[i] = P2PI_NEVER;
-            asked[i] = i == who ? 10 : i == (who + 1) % g->n ? 11 : P2PI_NEVER;
+            asked[i] = i == (who + 1) % g->n ? 11 : P2PI_NEVER;
         }
+        asked[who] = 10;
         vote(g, 1, votes_from, asked, ended, s);
         for (uint32_t i = 0; i < g->n; i++)
             ck_assert_uint_eq(ended[i], 11 + g->diameter);
@@ -112,7 +113,9 @@ START_TEST(rounds_without_vectors_carry_no_votes)
     for (uint32_t who = 0; who < g->n; who++)
         for (int request = 0; request < 2; request++) {
             for (uint32_t i = 0; i < g->n; i++) {
-                votes_from[i] = request ? P2PI_NEVER : i == who ? 40 : 5 + i;
+                const uint32_t calm = i == who ? 40 : 5 + i;
+
+                votes_from[i] = request ? P2PI_NEVER : calm;
                 asked[i] = request && i == who ? 40 : P2PI_NEVER;
             }
             vote(g, 3, votes_from, asked, ended, s);

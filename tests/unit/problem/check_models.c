@@ -120,18 +120,18 @@ static p2p_problem *
 open_problem(const char *spec, p2p_dtype type)
 {
     p2p_problem *problem;
-
+    const p2p_data *rows = data;
     int draws = strncmp(spec, "quadratic", 9) == 0 || strncmp(spec, "consensus", 9) == 0 ||
                 strstr(spec, "-game") != NULL || strncmp(spec, "lagrangian", 10) == 0 ||
                 strncmp(spec, "tiny-gan", 8) == 0;
 
-    ck_ok(p2p_problem_new(&problem, spec,
-                          draws                              ? NULL
-                          : strncmp(spec, "matfac", 6) == 0  ? cells
-                          : strncmp(spec, "poisson", 7) == 0 ? counts
-                          : strncmp(spec, "cox", 3) == 0     ? times
-                                                             : data,
-                          type, 0, 3, 7));
+    if (strncmp(spec, "matfac", 6) == 0)
+        rows = cells;
+    else if (strncmp(spec, "poisson", 7) == 0)
+        rows = counts;
+    else if (strncmp(spec, "cox", 3) == 0)
+        rows = times;
+    ck_ok(p2p_problem_new(&problem, spec, draws ? NULL : rows, type, 0, 3, 7));
     ck_assert_uint_le(p2p_problem_dim(problem), MOST);
     return problem;
 }

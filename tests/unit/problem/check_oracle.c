@@ -632,6 +632,7 @@ START_TEST(a_user_says_where_to_start)
     p2p_problem *problem;
     double memory[8];
     const p2p_vec x = { memory, 8, type };
+    const double wanted[8] = { [1] = 1, [7] = 0.25 };
 
     table.start = user_start;
     table.set = "box:lo=-1,hi=1";
@@ -639,7 +640,7 @@ START_TEST(a_user_says_where_to_start)
     p2p_vec_fill(x, 0.5);
     ck_ok(p2p_problem_start(problem, x));
     for (size_t i = 0; i < 8; i++)
-        ck_assert(p2p_vec_get(p2p_view_of(x), i) == (i == 1 ? 1 : i == 7 ? 0.25 : 0));
+        ck_assert(p2p_vec_get(p2p_view_of(x), i) == wanted[i]);
     state.fail = 1;
     ck_fails(p2p_problem_start(problem, x), P2P_EUSER, "problem \"callback\": the user's start: no seed here");
     p2p_problem_destroy(&problem);

@@ -13,7 +13,10 @@ plain_diameter(const p2p_topology *t)
 
     for (size_t i = 0; i < n; i++)
         for (size_t j = 0; j < n; j++)
-            d[i * n + j] = i == j ? 0 : weight_of(t, i, j) > 0 ? 1 : n;
+            if (i == j)
+                d[i * n + j] = 0;
+            else
+                d[i * n + j] = weight_of(t, i, j) > 0 ? 1 : n;
     for (size_t k = 0; k < n; k++)
         for (size_t i = 0; i < n; i++)
             for (size_t j = 0; j < n; j++)

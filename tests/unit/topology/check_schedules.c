@@ -182,7 +182,10 @@ START_TEST(the_factor_of_drawn_rounds_is_their_mean_square)
     ck_ok(p2p_topology_measure(t, &f));
     /* On a path the slowest direction of matchings is not a cosine; any other shrinks faster. */
     for (size_t i = 0; i < NODES; i++) {
-        x[i] = _i == 1 ? cos(acos(-1) * ((double)i + 0.5) / NODES) : i == 0 ? NODES - 1 : -1;
+        if (_i == 1)
+            x[i] = cos(acos(-1) * ((double)i + 0.5) / NODES);
+        else
+            x[i] = i == 0 ? NODES - 1 : -1;
         square += x[i] * x[i];
     }
     for (uint32_t round = 0; round < 4000; round++) {
