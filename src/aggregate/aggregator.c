@@ -13,7 +13,7 @@
 
 /* The outputs of a pre-aggregator, which are the rows of the next member. */
 typedef struct {
-    p2pi_rows rows;
+    p2pi_rule_input rows;
     double *weight;
     void **row;
 } mixture;
@@ -29,7 +29,7 @@ struct p2p_aggregator {
     p2pi_arena *arena;
     p2pi_chain chain;
     size_t count; /* most neighbours */
-    p2pi_rows rows;
+    p2pi_rule_input rows;
     p2pi_scratch scratch;
     mixture mixed; /* no memory in a chain of one */
     member_inputs inputs[P2PI_CHAIN_MAX];
@@ -233,7 +233,7 @@ check_weights(const p2p_aggregator *self, size_t count, const double *weights)
 }
 
 static void
-add_row(p2pi_rows *rows, p2p_view v, double weight)
+add_row(p2pi_rule_input *rows, p2p_view v, double weight)
 {
     rows->row[rows->count] = v.data;
     rows->weight[rows->count++] = weight;
@@ -264,7 +264,7 @@ take_rows(p2p_aggregator *self, int look, p2p_view own, size_t count, const p2p_
 }
 
 static void
-pair_rows(const p2p_aggregator *self, const p2pi_chain_member *member, const p2pi_rows *rows)
+pair_rows(const p2p_aggregator *self, const p2pi_chain_member *member, const p2pi_rule_input *rows)
 {
     if (member->vt->pairs != NULL)
         member->vt->pairs(rows, self->scratch.block, self->scratch.pair);
@@ -288,11 +288,11 @@ pair_at_once(p2p_aggregator *self, p2p_view own, size_t count, const p2p_view *v
 
 /* Run a pre-aggregator: its outputs take the place of the rows. */
 static void
-mix(p2p_aggregator *self, const p2pi_chain_member *member, const p2pi_rows *in, double *matrix)
+mix(p2p_aggregator *self, const p2pi_chain_member *member, const p2pi_rule_input *in, double *matrix)
 {
     mixture *mixed = &self->mixed;
     size_t outputs = p2pi_chain_outputs(member, in->count);
-    p2pi_rows out = *in;
+    p2pi_rule_input out = *in;
 
     member->vt->mix(in, &self->scratch, matrix, mixed->weight);
     p2pi_columns_transform(in, matrix, outputs, self->scratch.block, mixed->row);
@@ -310,7 +310,7 @@ mix(p2p_aggregator *self, const p2pi_chain_member *member, const p2pi_rows *in, 
 static p2p_status
 run(p2p_aggregator *self, int paired, p2p_vec z)
 {
-    p2pi_rows *rows = &self->rows;
+    p2pi_rule_input *rows = &self->rows;
 
     for (size_t i = 0; i < self->chain.count; i++) {
         const p2pi_chain_member *member = &self->chain.member[i];
@@ -374,7 +374,7 @@ publish_shares(p2p_aggregator *self, size_t count, const double *weights)
 static p2p_status
 check_rows(const p2p_aggregator *self)
 {
-    const p2pi_rows *rows = &self->rows;
+    const p2pi_rule_input *rows = &self->rows;
     double total = 0;
 
     if (rows->count == 0)

@@ -79,7 +79,7 @@ call_rule(const p2p_aggregator_vt *rule, const void *param, const p2p_aggregator
 }
 
 p2p_status
-p2pi_registered_apply(const p2p_aggregator_vt *rule, const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+p2pi_registered_apply(const p2p_aggregator_vt *rule, const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     const p2p_aggregator_input in = {
         .size = sizeof in,

@@ -26,7 +26,7 @@ typedef struct {
 
 /** b as given, or f max_j w_j over the neighbours that are left. */
 static inline double
-p2pi_attacker_weight_of(const p2pi_attacker_weight *self, const p2pi_rows *rows)
+p2pi_attacker_weight_of(const p2pi_attacker_weight *self, const p2pi_rule_input *rows)
 {
     double largest = 0;
 

@@ -24,7 +24,7 @@ shortened(double r, double tau)
 
 /* number_j = ||v_j - row 0||, or ||v_j|| if from_first is 0. coefficient is overwritten. */
 static void
-lengths(const p2pi_rows *rows, int from_first, p2pi_scratch *s)
+lengths(const p2pi_rule_input *rows, int from_first, p2pi_scratch *s)
 {
     memset(s->coefficient, 0, rows->count * sizeof *s->coefficient);
     s->coefficient[0] = from_first;
@@ -47,10 +47,10 @@ static const p2p_option centered_clip_options[] = {
 };
 
 static void
-centered_clip_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
+centered_clip_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     const centered_clip_param *p = rows->param;
-    p2pi_rows around = *rows;
+    p2pi_rule_input around = *rows;
 
     around.row = s->row;
     around.count = rows->count + 1;
@@ -70,7 +70,7 @@ centered_clip_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
 
 /* The weights are limited in each call, because a failed node raises the weights of the others. */
 static void
-cgc_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
+cgc_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     double tau;
 
@@ -100,7 +100,7 @@ static const p2p_option clipped_gossip_options[] = {
 
 /* Without the farthest neighbours, of weight b at most: tau = sqrt(sum of w_j r_j^2 / b) over the rest. */
 static double
-clipped_gossip_radius(const p2pi_rows *rows, double b, p2pi_scratch *s)
+clipped_gossip_radius(const p2pi_rule_input *rows, double b, p2pi_scratch *s)
 {
     double left = b, sum = 0;
     size_t kept = rows->count;
@@ -119,7 +119,7 @@ clipped_gossip_radius(const p2pi_rows *rows, double b, p2pi_scratch *s)
 
 /* The largest distance such that neighbours up to it weigh no more than all less 2 b; 0 if there is none. */
 static double
-cs_plus_radius(const p2pi_rows *rows, double b, p2pi_scratch *s)
+cs_plus_radius(const p2pi_rule_input *rows, double b, p2pi_scratch *s)
 {
     double total = 0, weight = 0, tau = 0;
 
@@ -139,7 +139,7 @@ cs_plus_radius(const p2pi_rows *rows, double b, p2pi_scratch *s)
 
 /* x + sum_j w_j clip(v_j - x, tau), for the lengths in number. */
 static void
-pull_clipped(const p2pi_rows *rows, double tau, p2pi_scratch *s, p2p_vec z)
+pull_clipped(const p2pi_rule_input *rows, double tau, p2pi_scratch *s, p2p_vec z)
 {
     for (size_t j = 1; j < rows->count; j++)
         s->coefficient[j] = rows->weight[j] * p2pi_shares_clip(s, j, shortened(s->number[j], tau));
@@ -147,7 +147,7 @@ pull_clipped(const p2pi_rows *rows, double tau, p2pi_scratch *s, p2p_vec z)
 }
 
 static void
-clipped_gossip_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
+clipped_gossip_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     const clipped_gossip_param *p = rows->param;
     double b = p2pi_attacker_weight_of(&p->attackers, rows);
@@ -159,7 +159,7 @@ clipped_gossip_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
 static const p2p_option cs_plus_options[] = { P2PI_OPTIONS_ATTACKER_WEIGHT(0), { .key = NULL } };
 
 static void
-cs_plus_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
+cs_plus_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     double b = p2pi_attacker_weight_of(rows->param, rows);
 
@@ -171,7 +171,7 @@ cs_plus_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
 
 /* The lengths are in number. */
 static void
-shorten_rows(const p2pi_rows *rows, double tau, p2pi_scratch *s, double *matrix, double *weight)
+shorten_rows(const p2pi_rule_input *rows, double tau, p2pi_scratch *s, double *matrix, double *weight)
 {
     size_t n = rows->count;
 
@@ -196,7 +196,7 @@ static const p2p_option clip_options[] = { { "tau", P2P_OPT_REAL, "1", "(0", "1e
                                            { .key = NULL } };
 
 static void
-clip_mix(const p2pi_rows *rows, p2pi_scratch *s, double *matrix, double *weight)
+clip_mix(const p2pi_rule_input *rows, p2pi_scratch *s, double *matrix, double *weight)
 {
     lengths(rows, rows->own, s);
     shorten_rows(rows, ((const clip_param *)rows->param)->tau, s, matrix, weight);
@@ -206,7 +206,7 @@ static const p2p_option arc_options[] = { P2PI_OPTION_F("auto", p2pi_rule_attack
 
 /* The floor(2 f (m - f) / m) longest are shortened to the length of the next. */
 static void
-arc_mix(const p2pi_rows *rows, p2pi_scratch *s, double *matrix, double *weight)
+arc_mix(const p2pi_rule_input *rows, p2pi_scratch *s, double *matrix, double *weight)
 {
     size_t n = rows->count, shorter = n - 2 * rows->attackers * (n - rows->attackers) / n;
 

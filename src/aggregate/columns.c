@@ -43,7 +43,7 @@ columns_left(size_t dim, size_t at)
 }
 
 const void *
-p2pi_columns_at(const p2pi_rows *rows, size_t j, size_t at, void *spare)
+p2pi_columns_at(const p2pi_rule_input *rows, size_t j, size_t at, void *spare)
 {
     size_t n = columns_left(rows->dim, at), size = p2p_dtype_size(rows->type);
     const char *from = (const char *)rows->row[j] + at * size;
@@ -63,7 +63,7 @@ p2pi_columns_at(const p2pi_rows *rows, size_t j, size_t at, void *spare)
 }
 
 static void
-load_row(const p2pi_rows *rows, size_t j, size_t at, const double *centre, double *block)
+load_row(const p2pi_rule_input *rows, size_t j, size_t at, const double *centre, double *block)
 {
     double spare[P2PI_COLUMNS];
     const void *v = p2pi_columns_at(rows, j, at, spare);
@@ -72,7 +72,7 @@ load_row(const p2pi_rows *rows, size_t j, size_t at, const double *centre, doubl
 }
 
 void
-p2pi_columns_load(const p2pi_rows *rows, size_t at, const double *centre, double *block)
+p2pi_columns_load(const p2pi_rule_input *rows, size_t at, const double *centre, double *block)
 {
     for (size_t j = 0; j < rows->count; j++)
         load_row(rows, j, at, centre, block + j * P2PI_STRIDE);
@@ -118,7 +118,7 @@ group_add(group *g, double c, const void *row, p2p_dtype type, double *sum)
 
 /* One block of sum_j c_j v_j. */
 static void
-blend_block(const p2pi_rows *rows, const double *c, size_t at, double *sum)
+blend_block(const p2pi_rule_input *rows, const double *c, size_t at, double *sum)
 {
     double spare[GROUP][P2PI_COLUMNS];
     group g = { .filled = 0 };
@@ -131,7 +131,7 @@ blend_block(const p2pi_rows *rows, const double *c, size_t at, double *sum)
 }
 
 void
-p2pi_columns_blend(const p2pi_rows *rows, const double *c, p2p_vec z)
+p2pi_columns_blend(const p2pi_rule_input *rows, const double *c, p2p_vec z)
 {
     double sum[P2PI_COLUMNS];
 
@@ -142,7 +142,7 @@ p2pi_columns_blend(const p2pi_rows *rows, const double *c, p2p_vec z)
 }
 
 void
-p2pi_columns_pull(const p2pi_rows *rows, const double *c, p2p_vec z)
+p2pi_columns_pull(const p2pi_rule_input *rows, const double *c, p2p_vec z)
 {
     double x[P2PI_COLUMNS], sum[P2PI_COLUMNS], spare[P2PI_COLUMNS];
 
@@ -161,7 +161,7 @@ p2pi_columns_pull(const p2pi_rows *rows, const double *c, p2p_vec z)
 }
 
 void
-p2pi_columns_spread(const p2pi_rows *rows, const double *c, double *r)
+p2pi_columns_spread(const p2pi_rule_input *rows, const double *c, double *r)
 {
     double centre[P2PI_COLUMNS], spare[P2PI_COLUMNS];
 
@@ -177,7 +177,7 @@ p2pi_columns_spread(const p2pi_rows *rows, const double *c, double *r)
 }
 
 void
-p2pi_columns_from_first(const p2pi_rows *rows, double *coefficient, double *r)
+p2pi_columns_from_first(const p2pi_rule_input *rows, double *coefficient, double *r)
 {
     memset(coefficient, 0, rows->count * sizeof *coefficient);
     coefficient[0] = 1;
@@ -198,7 +198,8 @@ combine_block(size_t count, const double *c, const double *block, double *sum)
 }
 
 void
-p2pi_columns_transform(const p2pi_rows *rows, const double *matrix, size_t count, double *block, void *const *out)
+p2pi_columns_transform(const p2pi_rule_input *rows, const double *matrix, size_t count, double *block,
+                       void *const *out)
 {
     double sum[P2PI_COLUMNS];
 

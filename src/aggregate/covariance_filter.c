@@ -163,7 +163,7 @@ repeat(const filter *a, double *least)
 }
 
 static void
-caf_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+caf_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     size_t n = rows->count;
     double *pair = scratch->pair, least = INFINITY, wanted = (double)n - 2 * (double)rows->attackers + 1e-12;

@@ -64,7 +64,7 @@ distances_from_products(size_t count, const double *pair, const double *c, doubl
 }
 
 static void
-geomed_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
+geomed_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     const geomed_param *p = rows->param;
     double lost = rows->type == P2P_F32 ? 1e-2 : 1e-4;

@@ -15,7 +15,7 @@
  * less f less 2 of them but at least one. near is space for one number a row.
  */
 static double
-score(const p2pi_rows *rows, const double *pair, size_t count, const size_t *left, size_t i, double *near)
+score(const p2pi_rule_input *rows, const double *pair, size_t count, const size_t *left, size_t i, double *near)
 {
     size_t others = 0, take = count > rows->attackers + 3 ? count - rows->attackers - 2 : 1;
     double sum = 0;
@@ -38,7 +38,7 @@ list_all(size_t count, size_t *index)
 
 /* The mean of the take vectors of least score, summed in the order of the rows. */
 static void
-mean_of_best(const p2pi_rows *rows, size_t take, p2pi_scratch *s, p2p_vec z)
+mean_of_best(const p2pi_rule_input *rows, size_t take, p2pi_scratch *s, p2p_vec z)
 {
     double *near = s->coefficient; /* free until the scores are known */
 
@@ -52,7 +52,7 @@ mean_of_best(const p2pi_rows *rows, size_t take, p2pi_scratch *s, p2p_vec z)
 }
 
 static void
-krum_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+krum_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     mean_of_best(rows, 1, scratch, z);
 }
@@ -68,7 +68,7 @@ static const p2p_option multi_krum_options[] = { P2PI_OPTION_F("1", multi_krum_p
                                                  { .key = NULL } };
 
 static void
-multi_krum_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+multi_krum_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     const multi_krum_param *p = rows->param;
     size_t take = p->q == P2P_AUTO_INT ? rows->count - rows->attackers : (size_t)p->q;
@@ -78,7 +78,7 @@ multi_krum_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
 
 /* Take the row of least score out of the first *count of left, keeping the order of the rest. */
 static size_t
-take_best(const p2pi_rows *rows, const double *pair, size_t *count, size_t *left, double *near)
+take_best(const p2pi_rule_input *rows, const double *pair, size_t *count, size_t *left, double *near)
 {
     size_t best = 0, row;
     double least = 0;
@@ -98,10 +98,10 @@ take_best(const p2pi_rows *rows, const double *pair, size_t *count, size_t *left
 }
 
 static void
-bulyan_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
+bulyan_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     size_t count = rows->count, picked = rows->count - 2 * rows->attackers;
-    p2pi_rows chosen = *rows;
+    p2pi_rule_input chosen = *rows;
 
     list_all(rows->count, s->index);
     for (size_t i = 0; i < rows->count; i++)

@@ -6,7 +6,7 @@
 #include "aggregate/shares.h"
 
 static void
-mean_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+mean_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     double total = 0;
 

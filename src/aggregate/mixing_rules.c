@@ -14,7 +14,7 @@
 static const p2p_option nnm_options[] = { P2PI_OPTION_F("auto", p2pi_rule_attackers), { .key = NULL } };
 
 static void
-nnm_mix(const p2pi_rows *rows, p2pi_scratch *s, double *matrix, double *weight)
+nnm_mix(const p2pi_rule_input *rows, p2pi_scratch *s, double *matrix, double *weight)
 {
     size_t n = rows->count, kept = n - rows->attackers;
 
@@ -44,7 +44,7 @@ bucketing_outputs(const void *param, size_t rows)
 }
 
 static void
-bucketing_mix(const p2pi_rows *rows, p2pi_scratch *s, double *matrix, double *weight)
+bucketing_mix(const p2pi_rule_input *rows, p2pi_scratch *s, double *matrix, double *weight)
 {
     size_t n = rows->count, size = (size_t)((const bucketing_param *)rows->param)->size,
            buckets = bucketing_outputs(rows->param, n);

@@ -15,7 +15,7 @@ static const p2p_option gts_options[] = { P2PI_OPTIONS_ATTACKER_WEIGHT(0), { .ke
 
 /* The neighbour at the boundary keeps a part of its weight. A rounding error must leave no weight to a huge vector. */
 static void
-gts_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
+gts_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     double total = 0, before = 0, b = p2pi_attacker_weight_of(rows->param, rows);
 
@@ -37,7 +37,7 @@ gts_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
 }
 
 static void
-nna_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
+nna_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     size_t kept = rows->count - rows->attackers;
 
@@ -51,7 +51,7 @@ nna_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
 
 /* coefficient = the weights of the rows with index 1 over their sum; own alone if there is none. */
 static void
-weigh_rest(const p2pi_rows *rows, const size_t *left, double *coefficient)
+weigh_rest(const p2pi_rule_input *rows, const size_t *left, double *coefficient)
 {
     double total = 0;
 
@@ -64,7 +64,7 @@ weigh_rest(const p2pi_rows *rows, const size_t *left, double *coefficient)
 }
 
 static void
-ios_apply(const p2pi_rows *rows, p2pi_scratch *s, p2p_vec z)
+ios_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     size_t *left = s->index;
 

@@ -59,7 +59,7 @@ add_folded(size_t width, const eight *sum, double *pair)
 #undef FN
 
 static void
-add_block(const p2pi_rows *rows, size_t at, const double *centre, double *block, double *pair)
+add_block(const p2pi_rule_input *rows, size_t at, const double *centre, double *block, double *pair)
 {
     if (rows->type == P2P_F32)
         add_block_f32(rows, at, centre, (float *)block, pair);
@@ -76,7 +76,7 @@ mirror(size_t count, double *pair)
 }
 
 void
-p2pi_paired_distances(const p2pi_rows *rows, double *block, double *pair)
+p2pi_paired_distances(const p2pi_rule_input *rows, double *block, double *pair)
 {
     memset(pair, 0, rows->count * rows->count * sizeof *pair);
     for (size_t at = 0; at < rows->dim; at += P2PI_COLUMNS)
@@ -85,7 +85,7 @@ p2pi_paired_distances(const p2pi_rows *rows, double *block, double *pair)
 }
 
 void
-p2pi_paired_products(const p2pi_rows *rows, double *block, double *pair)
+p2pi_paired_products(const p2pi_rule_input *rows, double *block, double *pair)
 {
     double *sorted = block + rows->count * P2PI_STRIDE, centre[P2PI_COLUMNS];
 
@@ -99,7 +99,7 @@ p2pi_paired_products(const p2pi_rows *rows, double *block, double *pair)
 
 /* With z the median, or row 0: |v_j| <= |v_0| + |v_0 - z| + |v_j - z|, entry by entry. */
 int
-p2pi_paired_are_sound(const p2pi_rows *rows, const double *pair)
+p2pi_paired_are_sound(const p2pi_rule_input *rows, const double *pair)
 {
     const double most = P2PI_LARGEST(rows->type) / 4;
     int sound = p2p_vec_norminf((p2p_view){ rows->row[0], rows->dim, rows->type }) <= most;

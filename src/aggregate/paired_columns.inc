@@ -78,7 +78,7 @@ FN(paired_products)(size_t count, const REAL *block, double *pair)
 
 /* One block of all pairs: products about centre, or distances where it is NULL. */
 static void
-FN(add_block)(const p2pi_rows *rows, size_t at, const double *centre, REAL *block, double *pair)
+FN(add_block)(const p2pi_rule_input *rows, size_t at, const double *centre, REAL *block, double *pair)
 {
     double spare[P2PI_COLUMNS];
     REAL middle[P2PI_COLUMNS] = { 0 };

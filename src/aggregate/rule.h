@@ -21,7 +21,7 @@ typedef struct {
     uint64_t seed; /* for draws that are equal at all nodes in this round */
     uint32_t round;
     const void *param; /* the parameter struct of the member that is running */
-} p2pi_rows;
+} p2pi_rule_input;
 
 /** Work memory, for the most rows there can be and one more. */
 typedef struct {
@@ -63,14 +63,14 @@ typedef struct {
      * Fills the first matrix of scratch->pair before apply or mix is called (paired_columns.h); NULL: nothing. All
      * rows are read for it, so the first member's also shows whether they are valid.
      */
-    void (*pairs)(const p2pi_rows *rows, double *block, double *pair);
+    void (*pairs)(const p2pi_rule_input *rows, double *block, double *pair);
     /** z = rule(rows), for at least the least number of rows. It reports its shares. NULL for a pre-aggregator. */
-    void (*apply)(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z);
+    void (*apply)(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z);
     /**
      * A pre-aggregator: fills matrix (outputs x rows->count) and the outputs' weights; output i then becomes
      * sum_j matrix[i * rows->count + j] v_j.
      */
-    void (*mix)(const p2pi_rows *rows, p2pi_scratch *scratch, double *matrix, double *weight);
+    void (*mix)(const p2pi_rule_input *rows, p2pi_scratch *scratch, double *matrix, double *weight);
     /** Returns the number of outputs of a pre-aggregator. NULL: it has one output for each row. */
     size_t (*outputs)(const void *param, size_t rows);
     const p2p_aggregator_vt *registered; /* a program's own rule, which takes the place of apply; else NULL */
@@ -90,7 +90,7 @@ typedef struct {
 extern const p2p_option p2pi_rule_attackers_options[];
 
 /** z = the registered rule of the rows. P2P_EUSER: its result is not finite, and z is unchanged. */
-p2p_status p2pi_registered_apply(const p2p_aggregator_vt *rule, const p2pi_rows *rows, p2pi_scratch *scratch,
+p2p_status p2pi_registered_apply(const p2p_aggregator_vt *rule, const p2pi_rule_input *rows, p2pi_scratch *scratch,
                                  p2p_vec z);
 
 /** Entry i of aggregators.def, then of the registered rules, as its table; NULL past the last. */

@@ -10,7 +10,7 @@
 /* ---- rules that give each row one coefficient */
 
 void
-p2pi_shares_set(const p2pi_rows *rows, const double *c, p2pi_scratch *scratch)
+p2pi_shares_set(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch)
 {
     for (size_t j = 0; j < rows->count; j++) {
         scratch->share[j].share = c[j];
@@ -19,14 +19,14 @@ p2pi_shares_set(const p2pi_rows *rows, const double *c, p2pi_scratch *scratch)
 }
 
 void
-p2pi_shares_blend(const p2pi_rows *rows, const double *c, p2pi_scratch *scratch, p2p_vec z)
+p2pi_shares_blend(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch, p2p_vec z)
 {
     p2pi_shares_set(rows, c, scratch);
     p2pi_columns_blend(rows, c, z);
 }
 
 void
-p2pi_shares_pull(const p2pi_rows *rows, const double *c, p2pi_scratch *scratch, p2p_vec z)
+p2pi_shares_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch, p2p_vec z)
 {
     double rest = 1;
 
@@ -49,14 +49,14 @@ p2pi_shares_clip(p2pi_scratch *scratch, size_t j, double factor)
 enum { SAMPLE = 16 };
 
 static size_t
-sample_size(const p2pi_rows *rows)
+sample_size(const p2pi_rule_input *rows)
 {
     return rows->dim < SAMPLE ? rows->dim : SAMPLE;
 }
 
 /* The coordinates are evenly spaced, and move by one in each round. */
 static void
-load_column(const p2pi_rows *rows, size_t first, size_t k, double *value)
+load_column(const p2pi_rule_input *rows, size_t first, size_t k, double *value)
 {
     const size_t at = (size_t)(((uint64_t)k * rows->dim / sample_size(rows) + rows->round) % rows->dim);
 
@@ -81,7 +81,7 @@ count_places(size_t count, const double *key, size_t *index, size_t low, size_t 
 }
 
 static void
-counts_to_fractions(const p2pi_rows *rows, p2p_share *share)
+counts_to_fractions(const p2pi_rule_input *rows, p2p_share *share)
 {
     for (size_t j = 0; j < rows->count; j++) {
         share[j].share /= (double)sample_size(rows);
@@ -90,7 +90,7 @@ counts_to_fractions(const p2pi_rows *rows, p2p_share *share)
 }
 
 void
-p2pi_shares_trimmed(const p2pi_rows *rows, size_t first, size_t cut, p2pi_scratch *s)
+p2pi_shares_trimmed(const p2pi_rule_input *rows, size_t first, size_t cut, p2pi_scratch *s)
 {
     const size_t count = rows->count - first;
 
@@ -104,7 +104,7 @@ p2pi_shares_trimmed(const p2pi_rows *rows, size_t first, size_t cut, p2pi_scratc
 }
 
 void
-p2pi_shares_near_median(const p2pi_rows *rows, size_t cut, p2pi_scratch *s)
+p2pi_shares_near_median(const p2pi_rule_input *rows, size_t cut, p2pi_scratch *s)
 {
     const size_t count = rows->count;
 

@@ -22,7 +22,7 @@ enum { GROUP = 16 }; /* rows sorted in registers */
 
 /* The mean that sorted_middle's sum is one of. */
 static void
-middle_mean(const p2pi_rows *rows, size_t at, size_t first, size_t cut, int own, double *sorted, double *mean)
+middle_mean(const p2pi_rule_input *rows, size_t at, size_t first, size_t cut, int own, double *sorted, double *mean)
 {
     double number = (double)(rows->count - first - 2 * cut + (own != 0));
 
@@ -35,13 +35,13 @@ middle_mean(const p2pi_rows *rows, size_t at, size_t first, size_t cut, int own,
 }
 
 void
-p2pi_sorted_median(const p2pi_rows *rows, size_t at, double *sorted, double *median)
+p2pi_sorted_median(const p2pi_rule_input *rows, size_t at, double *sorted, double *median)
 {
     middle_mean(rows, at, 0, (rows->count - 1) / 2, 0, sorted, median);
 }
 
 void
-p2pi_sorted_trimmed(const p2pi_rows *rows, size_t first, size_t cut, int own, double *sorted, p2p_vec z)
+p2pi_sorted_trimmed(const p2pi_rule_input *rows, size_t first, size_t cut, int own, double *sorted, p2p_vec z)
 {
     double mean[P2PI_COLUMNS];
 
@@ -86,7 +86,7 @@ sorted_drop_farthest(size_t count, double *distance, double *value)
 }
 
 void
-p2pi_sorted_near_median(const p2pi_rows *rows, size_t cut, double *block, p2p_vec z)
+p2pi_sorted_near_median(const p2pi_rule_input *rows, size_t cut, double *block, p2p_vec z)
 {
     size_t count = rows->count;
     double *distance = block + count * P2PI_STRIDE, centre[P2PI_COLUMNS];

@@ -49,8 +49,9 @@ FN(sorted_group)(size_t count, const REAL *const *row, REAL *block)
         FN(sort_group)(n, row, block);                                                                               \
         break;
         GROUP_OF(1)
-        GROUP_OF(2) GROUP_OF(3) GROUP_OF(4) GROUP_OF(5) GROUP_OF(6) GROUP_OF(7) GROUP_OF(8) GROUP_OF(9) GROUP_OF(10)
-            GROUP_OF(11) GROUP_OF(12) GROUP_OF(13) GROUP_OF(14) GROUP_OF(15) GROUP_OF(16)
+        GROUP_OF(2)
+        GROUP_OF(3) GROUP_OF(4) GROUP_OF(5) GROUP_OF(6) GROUP_OF(7) GROUP_OF(8) GROUP_OF(9) GROUP_OF(10) GROUP_OF(11)
+            GROUP_OF(12) GROUP_OF(13) GROUP_OF(14) GROUP_OF(15) GROUP_OF(16)
 #undef GROUP_OF
     }
 }
@@ -71,7 +72,7 @@ FN(sorted_merge)(size_t count, REAL *block)
 
 /* block = the columns from at on of rows first, first + 1, ..., sorted. */
 static void
-FN(sorted_rows)(const p2pi_rows *rows, size_t at, size_t first, size_t count, REAL *block)
+FN(sorted_rows)(const p2pi_rule_input *rows, size_t at, size_t first, size_t count, REAL *block)
 {
     const size_t stride = P2PI_STRIDE_OF(REAL);
     const REAL *row[GROUP];
@@ -133,7 +134,8 @@ FN(sorted_sum)(const REAL *own, size_t count, const REAL *block, double *sum)
  * if own.
  */
 static void
-FN(sorted_middle)(const p2pi_rows *rows, size_t at, size_t first, size_t cut, int own, REAL *sorted, double *sum)
+FN(sorted_middle)(const p2pi_rule_input *rows, size_t at, size_t first, size_t cut, int own, REAL *sorted,
+                  double *sum)
 {
     const size_t stride = P2PI_STRIDE_OF(REAL);
     size_t count = rows->count - first, half = count - count / 2;

@@ -42,10 +42,10 @@ typedef struct {
     size_t *choice;
     double *best; /* 1 for the rows of the tightest choice so far */
     double least;
-} search;
+} subset_search;
 
 static void
-keep(search *s, double measure)
+keep(subset_search *s, double measure)
 {
     s->least = measure;
     memset(s->best, 0, s->rows * sizeof *s->best);
@@ -54,7 +54,7 @@ keep(search *s, double measure)
 }
 
 static void
-extend(search *s, size_t taken, size_t next, double measure)
+extend(subset_search *s, size_t taken, size_t next, double measure)
 {
     if (taken == s->size) {
         keep(s, measure);
@@ -71,14 +71,14 @@ extend(search *s, size_t taken, size_t next, double measure)
 }
 
 static void
-mean_of_tightest(grow *grow, const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+mean_of_tightest(grow *grow, const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
-    search s = { .grow = grow,
-                 .pair = scratch->pair,
-                 .rows = rows->count,
-                 .size = rows->count - rows->attackers,
-                 .choice = scratch->index,
-                 .best = scratch->coefficient };
+    subset_search s = { .grow = grow,
+                        .pair = scratch->pair,
+                        .rows = rows->count,
+                        .size = rows->count - rows->attackers,
+                        .choice = scratch->index,
+                        .best = scratch->coefficient };
 
     for (size_t k = 0; k < s.size; k++)
         s.choice[k] = k;
@@ -90,13 +90,13 @@ mean_of_tightest(grow *grow, const p2pi_rows *rows, p2pi_scratch *scratch, p2p_v
 }
 
 static void
-mda_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+mda_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     mean_of_tightest(grow_diameter, rows, scratch, z);
 }
 
 static void
-mva_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+mva_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     mean_of_tightest(grow_variance, rows, scratch, z);
 }

@@ -11,32 +11,32 @@ const p2p_option p2pi_rule_attackers_options[] = { P2PI_OPTION_F("1", p2pi_rule_
 
 /* The rows before `first`, which is 0 or 1, are always kept. */
 static void
-trim(const p2pi_rows *rows, size_t first, size_t cut, p2pi_scratch *scratch, p2p_vec z)
+trim(const p2pi_rule_input *rows, size_t first, size_t cut, p2pi_scratch *scratch, p2p_vec z)
 {
     p2pi_shares_trimmed(rows, first, cut, scratch);
     p2pi_sorted_trimmed(rows, first, cut, first > 0, scratch->block, z);
 }
 
 static void
-trimmed_mean_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+trimmed_mean_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     trim(rows, 0, rows->attackers, scratch, z);
 }
 
 static void
-median_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+median_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     trim(rows, 0, (rows->count - 1) / 2, scratch, z);
 }
 
 static void
-bridge_t_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+bridge_t_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     trim(rows, 1, rows->attackers, scratch, z);
 }
 
 static void
-meamed_apply(const p2pi_rows *rows, p2pi_scratch *scratch, p2p_vec z)
+meamed_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
     p2pi_shares_near_median(rows, rows->attackers, scratch);
     p2pi_sorted_near_median(rows, rows->attackers, scratch->block, z);

@@ -5,19 +5,19 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-typedef struct entry {
-    struct entry *next;
+typedef struct board_entry {
+    struct board_entry *next;
     uint64_t hop;
     uint32_t kind;
     p2p_vec value; /* its entries follow this struct */
-} entry;
+} board_entry;
 
 struct p2pi_board {
     pthread_mutex_t lock;
     size_t nodes, depth;
     struct {
         uint64_t closed;
-        entry *entries; /* at most depth of each kind */
+        board_entry *entries; /* at most depth of each kind */
     } node[];
 };
 
@@ -40,7 +40,7 @@ p2pi_board_destroy(p2pi_board **self)
     if (*self == NULL)
         return;
     for (size_t i = 0; i < (*self)->nodes; i++)
-        for (entry *e = (*self)->node[i].entries, *next; e != NULL; e = next) {
+        for (board_entry *e = (*self)->node[i].entries, *next; e != NULL; e = next) {
             next = e->next;
             free(e);
         }
@@ -50,10 +50,10 @@ p2pi_board_destroy(p2pi_board **self)
 }
 
 /* Returns the entry of this hop, a new one, or the oldest one. */
-static entry *
-entry_for(entry **list, size_t depth, uint64_t hop, uint32_t kind, p2p_view shape)
+static board_entry *
+entry_for(board_entry **list, size_t depth, uint64_t hop, uint32_t kind, p2p_view shape)
 {
-    entry *oldest = NULL, *e;
+    board_entry *oldest = NULL, *e;
     size_t count = 0;
 
     for (e = *list; e != NULL; e = e->next) {
@@ -66,14 +66,14 @@ entry_for(entry **list, size_t depth, uint64_t hop, uint32_t kind, p2p_view shap
     }
     if (count >= depth || (e = malloc(sizeof *e + shape.dim * p2p_dtype_size(shape.type))) == NULL)
         return oldest;
-    *e = (entry){ .next = *list, .kind = kind, .value = { e + 1, shape.dim, shape.type } };
+    *e = (board_entry){ .next = *list, .kind = kind, .value = { e + 1, shape.dim, shape.type } };
     return *list = e;
 }
 
 void
 p2pi_board_post(p2pi_board *self, size_t node, uint64_t hop, uint32_t kind, p2p_view value)
 {
-    entry *e;
+    board_entry *e;
 
     pthread_mutex_lock(&self->lock);
     if ((e = entry_for(&self->node[node].entries, self->depth, hop, kind, value)) != NULL) {
@@ -107,7 +107,7 @@ p2pi_board_complete(p2pi_board *self, uint64_t hop)
 int
 p2pi_board_read(p2pi_board *self, size_t node, uint64_t hop, uint32_t kind, p2p_vec out)
 {
-    const entry *e;
+    const board_entry *e;
 
     pthread_mutex_lock(&self->lock);
     e = self->node[node].entries;

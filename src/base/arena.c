@@ -13,13 +13,13 @@
 
 enum { LINE = 64, LONG = 1024, MAPPED = 1 << 17, HUGE_PAGE = 1 << 21 };
 
-typedef struct block {
-    struct block *next;
+typedef struct arena_block {
+    struct arena_block *next;
     size_t size; /* including this header */
-} block;
+} arena_block;
 
 /* The padding holds the header. On macOS with arm64, the smallest padding lacks this number of bytes for it. */
-enum { EXCESS = sizeof(block) > _Alignof(max_align_t) ? sizeof(block) - _Alignof(max_align_t) : 0 };
+enum { EXCESS = sizeof(arena_block) > _Alignof(max_align_t) ? sizeof(arena_block) - _Alignof(max_align_t) : 0 };
 
 typedef struct scratch_array {
     struct scratch_array *next;
@@ -28,7 +28,7 @@ typedef struct scratch_array {
 } scratch_array;
 
 struct p2pi_arena {
-    block *blocks;
+    arena_block *blocks;
     scratch_array *scratch;
     size_t next_slot, free_slot;
     int failed;
@@ -86,11 +86,11 @@ p2pi_arena_take(p2pi_arena *self, size_t bytes)
 {
     const size_t alignment = bytes >= LONG || (bytes > 0 && bytes % LINE == 0) ? LINE : _Alignof(max_align_t);
     const size_t size = EXCESS + alignment + bytes;
-    block *b;
+    arena_block *b;
 
     if (bytes > SIZE_MAX / 2 || (b = is_mapped(size) ? map_zeros(size) : calloc(1, size)) == NULL)
         return refuse(self, bytes);
-    *b = (block){ self->blocks, size };
+    *b = (arena_block){ self->blocks, size };
     self->blocks = b;
     return (char *)(b + 1) + -(uintptr_t)(b + 1) % alignment;
 }
@@ -117,7 +117,7 @@ p2pi_arena_text(p2pi_arena *self, const char *text)
 void
 p2pi_arena_destroy(p2pi_arena **self)
 {
-    block *b, *next;
+    arena_block *b, *next;
 
     if (*self == NULL)
         return;

@@ -15,18 +15,18 @@ typedef struct {
     int is_known;
     p2pi_bytes32 key;
     uint8_t secret[crypto_kx_SESSIONKEYBYTES]; /* of the pair */
-} partner;
+} mask_partner;
 
 struct p2pi_pair_masks {
     size_t nodes, rank;
     uint8_t secret_key[crypto_kx_SECRETKEYBYTES];
-    partner of[]; /* by rank */
+    mask_partner of[]; /* by rank */
 };
 
 p2p_status
 p2pi_pair_masks_new(p2pi_pair_masks **out, size_t nodes, size_t rank)
 {
-    const size_t bytes = sizeof **out + nodes * sizeof(partner);
+    const size_t bytes = sizeof **out + nodes * sizeof(mask_partner);
     p2pi_pair_masks *self;
 
     if (sodium_init() < 0)
@@ -44,7 +44,7 @@ void
 p2pi_pair_masks_destroy(p2pi_pair_masks **self)
 {
     if (*self != NULL)
-        sodium_memzero(*self, sizeof **self + (*self)->nodes * sizeof(partner));
+        sodium_memzero(*self, sizeof **self + (*self)->nodes * sizeof(mask_partner));
     free(*self);
     *self = NULL;
 }
@@ -57,7 +57,7 @@ p2pi_pair_masks_key(const p2pi_pair_masks *self)
 
 /* The lower rank is the client. The secret is the session key with which it would send. */
 static int
-exchange(const p2pi_pair_masks *self, size_t rank, partner *p)
+exchange(const p2pi_pair_masks *self, size_t rank, mask_partner *p)
 {
     const uint8_t *own = p2pi_pair_masks_key(self)->bytes;
     uint8_t unused[crypto_kx_SESSIONKEYBYTES];
@@ -72,7 +72,7 @@ exchange(const p2pi_pair_masks *self, size_t rank, partner *p)
 p2p_status
 p2pi_pair_masks_learn(p2pi_pair_masks *self, size_t rank, const p2pi_bytes32 *key)
 {
-    partner *p = &self->of[rank];
+    mask_partner *p = &self->of[rank];
 
     if (key != NULL && p->is_known && memcmp(&p->key, key, sizeof *key) == 0)
         return P2P_OK;

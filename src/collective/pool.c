@@ -8,19 +8,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-typedef struct member {
-    struct member *next;
+typedef struct pool_entry {
+    struct pool_entry *next;
     p2p_compressor *compressor;
     p2p_shape shape;
     double error; /* as measured; NaN: not yet */
     int claimed;
     char key[]; /* the spec, as the caller gave it */
-} member;
+} pool_entry;
 
 struct p2pi_pool {
-    member *members, *private; /* private ones are never given to a second caller */
-    p2pi_slots scratch;        /* of the shared members, and of the caller */
-    p2pi_arena *arena;         /* of the slot of the caller */
+    pool_entry *members, *private; /* private ones are never given to a second caller */
+    p2pi_slots scratch;            /* of the shared members, and of the caller */
+    p2pi_arena *arena;             /* of the slot of the caller */
 };
 
 p2p_status
@@ -34,9 +34,9 @@ p2pi_pool_new(p2pi_pool **out)
 }
 
 static void
-free_list(member *m)
+free_list(pool_entry *m)
 {
-    for (member *next; m != NULL; m = next) {
+    for (pool_entry *next; m != NULL; m = next) {
         next = m->next;
         p2p_compressor_destroy(&m->compressor);
         free(m);
@@ -56,9 +56,9 @@ p2pi_pool_destroy(p2pi_pool **self)
 }
 
 static p2p_status
-add(member **list, const char *spec, p2pi_layers layers, const p2p_shape *shape, p2p_compressor **out)
+add(pool_entry **list, const char *spec, p2pi_layers layers, const p2p_shape *shape, p2p_compressor **out)
 {
-    member *m = malloc(sizeof *m + strlen(spec) + 1);
+    pool_entry *m = malloc(sizeof *m + strlen(spec) + 1);
     const p2p_status st =
         m != NULL ? p2pi_compressor_layered(out, spec, shape, layers) : p2pi_fail_memory("pool", sizeof *m);
 
@@ -66,14 +66,14 @@ add(member **list, const char *spec, p2pi_layers layers, const p2p_shape *shape,
         free(m);
         return st;
     }
-    *m = (member){ .next = *list, .compressor = *out, .shape = *shape, .error = NAN };
+    *m = (pool_entry){ .next = *list, .compressor = *out, .shape = *shape, .error = NAN };
     strcpy(m->key, spec);
     *list = m;
     return P2P_OK;
 }
 
 static int
-fits(const member *m, p2pi_layers layers, const p2p_shape *shape)
+fits(const pool_entry *m, p2pi_layers layers, const p2p_shape *shape)
 {
     const p2pi_layers own = p2pi_layers_of(m->compressor);
 
@@ -90,7 +90,7 @@ share_scratch(p2pi_pool *self)
 {
     if (!p2pi_compressor_share(self->members->compressor, &self->scratch))
         return;
-    for (member *m = self->members->next; m != NULL; m = m->next)
+    for (pool_entry *m = self->members->next; m != NULL; m = m->next)
         p2pi_compressor_share(m->compressor, &self->scratch);
 }
 
@@ -100,7 +100,7 @@ p2pi_pool_compressor(p2pi_pool *self, const char *spec, p2pi_layers layers, cons
 {
     p2p_status st;
 
-    for (member *m = self->members; m != NULL; m = m->next)
+    for (pool_entry *m = self->members; m != NULL; m = m->next)
         if ((strcmp(m->key, spec) == 0 || strcmp(p2p_compressor_spec(m->compressor), spec) == 0) &&
             fits(m, layers, shape)) {
             *out = m->compressor;
@@ -129,24 +129,24 @@ const p2p_compressor *
 p2pi_pool_at(const p2pi_pool *self, size_t i)
 {
     for (int shared = 1; shared >= 0; shared--)
-        for (member *m = shared ? self->members : self->private; m != NULL; m = m->next)
+        for (pool_entry *m = shared ? self->members : self->private; m != NULL; m = m->next)
             if ((!shared || m->claimed > 0) && i-- == 0)
                 return m->compressor;
     return NULL;
 }
 
-static member *
-find(member *list, const p2p_compressor *compressor)
+static pool_entry *
+find(pool_entry *list, const p2p_compressor *compressor)
 {
     while (list != NULL && list->compressor != compressor)
         list = list->next;
     return list;
 }
 
-static member *
+static pool_entry *
 member_of(const p2pi_pool *self, const p2p_compressor *compressor)
 {
-    member *m = find(self->members, compressor);
+    pool_entry *m = find(self->members, compressor);
 
     return m != NULL ? m : find(self->private, compressor);
 }
@@ -155,7 +155,7 @@ member_of(const p2pi_pool *self, const p2p_compressor *compressor)
 p2p_status
 p2pi_pool_claim(p2pi_pool *self, p2p_compressor **compressor)
 {
-    member *m = member_of(self, *compressor);
+    pool_entry *m = member_of(self, *compressor);
 
     if (m->claimed++ == 0 || !(p2p_compressor_constants_of(*compressor)->traits & P2P_STATEFUL))
         return P2P_OK;
@@ -177,7 +177,7 @@ p2pi_pool_scratch(p2pi_pool *self)
 p2p_status
 p2pi_pool_compressor_error(p2pi_pool *self, const p2p_compressor *compressor, double *error)
 {
-    member *m = member_of(self, compressor);
+    pool_entry *m = member_of(self, compressor);
     const p2p_status st =
         isnan(m->error) ? p2pi_measured_error(p2pi_compressor_codec(m->compressor), &m->error) : P2P_OK;
 

@@ -22,7 +22,7 @@ typedef struct {
     char *filled, *values; /* its two texts */
     double scores[SEEDS_MOST], bounds[SEEDS_MOST];
     unsigned char failed[SEEDS_MOST]; /* the run has diverged, or has missed its target */
-} entry;
+} competitor;
 
 typedef enum { TUNING, MEASURING, COMPLETE, FAILED } phase;
 
@@ -30,7 +30,7 @@ struct p2p_comparison {
     p2p_comparison_config config;
     phase phase;
     size_t budget; /* candidates for each contestant */
-    entry *entries;
+    competitor *entries;
     p2p_standing *standings;
     p2pi_tuned_text *tuned;
     size_t count;
@@ -75,7 +75,7 @@ read_config(p2p_comparison_config *own, const p2p_comparison_config *given)
 }
 
 static p2p_status
-open_entry(entry *e, const p2p_contestant *contestant)
+open_entry(competitor *e, const p2p_contestant *contestant)
 {
     p2p_status st;
 
@@ -94,7 +94,7 @@ default_candidates(const p2p_comparison *self)
 {
     size_t most = 1;
 
-    for (const entry *e = self->entries; e < self->entries + self->count; e++) {
+    for (const competitor *e = self->entries; e < self->entries + self->count; e++) {
         size_t numeric = 0;
 
         for (size_t g = 0; g < e->search.text.count; g++)
@@ -145,7 +145,7 @@ p2p_comparison_new(p2p_comparison **out, const p2p_contestant *contestants, size
 }
 
 static void
-clear_entry(entry *e)
+clear_entry(competitor *e)
 {
     for (size_t k = 0; k < e->search.count; k++)
         free((void *)(uintptr_t)e->candidates[k].values);
@@ -191,7 +191,7 @@ first_seed(const p2p_comparison *self)
 static p2p_status
 add_trials(p2p_comparison *self, size_t i)
 {
-    entry *e = &self->entries[i];
+    competitor *e = &self->entries[i];
     const int optional = self->phase == TUNING && !p2pi_grid_text_lists(&e->search.text, &e->setting);
 
     free(e->filled);
@@ -210,8 +210,8 @@ add_trials(p2p_comparison *self, size_t i)
 static void
 raise_budget(p2p_comparison *self)
 {
-    for (entry *e = self->entries; e < self->entries + self->count; e++) {
-        const p2pi_proposal need = p2pi_grid_search_propose(&e->search, &e->setting);
+    for (competitor *e = self->entries; e < self->entries + self->count; e++) {
+        const p2pi_grid_move need = p2pi_grid_search_propose(&e->search, &e->setting);
 
         if (e->search.accepted == self->budget &&
             (need == P2PI_LISTED || (need == P2PI_EXTENSION && self->budget < 2 * self->config.candidates))) {
@@ -228,7 +228,7 @@ ask_for_candidates(p2p_comparison *self)
 
     raise_budget(self);
     for (size_t i = 0; i < self->count && st == P2P_OK; i++) {
-        entry *e = &self->entries[i];
+        competitor *e = &self->entries[i];
 
         if (e->search.accepted < self->budget && p2pi_grid_search_propose(&e->search, &e->setting) != P2PI_EXHAUSTED)
             st = add_trials(self, i);
@@ -243,7 +243,7 @@ ask_for_measurements(p2p_comparison *self)
 
     self->phase = MEASURING;
     for (size_t i = 0; i < self->count && st == P2P_OK; i++) {
-        entry *e = &self->entries[i];
+        competitor *e = &self->entries[i];
 
         self->standings[i].at_edge = p2pi_grid_search_propose(&e->search, &e->setting) == P2PI_EXTENSION;
         if (e->search.count > 0)
@@ -257,7 +257,7 @@ ask_for_measurements(p2p_comparison *self)
 /* ---- scores */
 
 static p2pi_probe
-probe_of(const entry *e, const p2p_trial *trials, size_t seeds)
+probe_of(const competitor *e, const p2p_trial *trials, size_t seeds)
 {
     p2pi_probe probe = { .setting = e->setting };
 
@@ -275,7 +275,7 @@ probe_of(const entry *e, const p2p_trial *trials, size_t seeds)
 }
 
 static p2p_status
-take_candidate(entry *e, const p2p_trial *trials, size_t seeds)
+take_candidate(competitor *e, const p2p_trial *trials, size_t seeds)
 {
     const p2pi_probe probe = probe_of(e, trials, seeds);
     const double reached = probe.misses > 0 ? INFINITY : probe.score;
@@ -298,7 +298,7 @@ take_scores(p2p_comparison *self)
 
     for (size_t k = 0; k < self->trial_count && st == P2P_OK; k++) {
         const p2p_trial *t = &self->trials[k];
-        entry *e = &self->entries[t->contestant];
+        competitor *e = &self->entries[t->contestant];
 
         if (isnan(t->score) && !t->optional)
             return p2p_fail(P2P_EINVAL, "%s: the trial with seed %llu has no score", e->label,
@@ -318,7 +318,7 @@ take_scores(p2p_comparison *self)
 
 /* Better tuning might gain the resolution, and might avoid a value that fails with some seeds. A NaN never loses. */
 static void
-improve(double *out, const entry *e, size_t seeds)
+improve(double *out, const competitor *e, size_t seeds)
 {
     const double gain = p2pi_grid_search_resolution(&e->search);
     size_t good = 0;
@@ -341,7 +341,7 @@ is_better(const p2p_comparison *self, const double *a, const double *b)
 static int
 beats(p2p_comparison *self, size_t winner, size_t loser)
 {
-    const entry *e = &self->entries[loser];
+    const competitor *e = &self->entries[loser];
     const double *scores = self->entries[winner].scores;
     double improved[SEEDS_MOST];
 
@@ -362,7 +362,7 @@ conclude(p2p_comparison *self)
 {
     self->phase = COMPLETE;
     for (size_t i = 0; i < self->count; i++) {
-        const entry *e = &self->entries[i];
+        const competitor *e = &self->entries[i];
 
         self->standings[i] = (p2p_standing){ .label = e->label,
                                              .text = e->filled,

@@ -141,7 +141,7 @@ rounded(const p2pi_grid_search *self, size_t g, double value)
 
 /* The ratio of the two outermost listed values on this side. */
 static double
-outer_ratio(const p2pi_grid *grid, int side)
+outer_ratio(const p2pi_grid_axis *grid, int side)
 {
     double outer = 0, inner = 0;
 
@@ -221,7 +221,7 @@ propose_refinement(const p2pi_grid_search *self, p2pi_setting *out)
     refinement widest = { .width = FINEST };
 
     for (size_t g = 0; g < self->text.count; g++) {
-        const p2pi_grid *grid = &self->text.grids[g];
+        const p2pi_grid_axis *grid = &self->text.grids[g];
 
         for (int side = 1; side >= -1 && grid->numeric; side -= 2)
             consider_side(self, &widest, g, side);
@@ -233,7 +233,7 @@ propose_refinement(const p2pi_grid_search *self, p2pi_setting *out)
     return widest.width > FINEST;
 }
 
-p2pi_proposal
+p2pi_grid_move
 p2pi_grid_search_propose(const p2pi_grid_search *self, p2pi_setting *out)
 {
     *out = self->count > 0 ? self->probes[self->best].setting : (p2pi_setting){ { 0 } };

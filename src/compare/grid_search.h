@@ -26,10 +26,10 @@ typedef struct {
 } p2pi_grid_search;
 
 /** The reasons for a proposal, from the most urgent one. */
-typedef enum { P2PI_LISTED, P2PI_EXTENSION, P2PI_REFINEMENT, P2PI_EXHAUSTED } p2pi_proposal;
+typedef enum { P2PI_LISTED, P2PI_EXTENSION, P2PI_REFINEMENT, P2PI_EXHAUSTED } p2pi_grid_move;
 
 /** Propose a setting that has no result yet. The first one has the first value of each grid. */
-p2pi_proposal p2pi_grid_search_propose(const p2pi_grid_search *self, p2pi_setting *out);
+p2pi_grid_move p2pi_grid_search_propose(const p2pi_grid_search *self, p2pi_setting *out);
 
 /** Add a result. The first one must not be refused. P2P_ENOMEM. */
 p2p_status p2pi_grid_search_add(p2pi_grid_search *self, const p2pi_probe *probe);

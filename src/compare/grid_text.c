@@ -12,11 +12,11 @@
 enum { NUMBER_SIZE = 32 };
 
 static p2p_status
-parse_grid(p2pi_grid *out, const char *brace)
+parse_grid(p2pi_grid_axis *out, const char *brace)
 {
     const int length = (int)strcspn(brace + 1, "{}") + 1;
 
-    *out = (p2pi_grid){ .words = brace + 1, .numeric = 1 };
+    *out = (p2pi_grid_axis){ .words = brace + 1, .numeric = 1 };
     if (brace[length] != '}' || length == 1)
         return p2p_fail(P2P_EPARSE, "\"%.*s\": expected a grid such as {0.1|0.3}", (int)strcspn(brace, " \n"), brace);
     for (const char *word = out->words, *end; word <= brace + length; word += strcspn(word, "|}") + 1) {
@@ -49,7 +49,7 @@ p2pi_grid_text_parse(p2pi_grid_text *out, const char *text)
 }
 
 static void
-append_value(char *out, size_t capacity, const p2pi_grid *grid, double value)
+append_value(char *out, size_t capacity, const p2pi_grid_axis *grid, double value)
 {
     const char *word = grid->words;
 

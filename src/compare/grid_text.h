@@ -12,11 +12,11 @@ typedef struct {
     size_t count;
     int numeric;                     /* all words are positive numbers */
     double values[P2PI_GRID_VALUES]; /* these numbers, or else the indices of the words */
-} p2pi_grid;
+} p2pi_grid_axis;
 
 typedef struct {
     const char *text;
-    p2pi_grid grids[P2PI_GRIDS];
+    p2pi_grid_axis grids[P2PI_GRIDS];
     size_t count;
 } p2pi_grid_text;
 

@@ -29,9 +29,9 @@ typedef struct {
     p2pi_arena *arena;
     unsigned comp;
     int depth;
-} place;
+} codec_place;
 
-static p2p_status open_span(p2pi_codec **out, p2pi_span spec, place at);
+static p2p_status open_span(p2pi_codec **out, p2pi_span spec, codec_place at);
 
 /* elias is another word for gamma: one configuration has one text. */
 static void
@@ -133,7 +133,7 @@ typedef struct {
     char own[P2PI_SPEC_MAX];
     char operand[P2PI_OPERANDS_MAX][P2PI_SPEC_MAX];
     size_t operands;
-} arguments;
+} inner_specs;
 
 /* The key of key=value; empty if the piece starts a compressor. */
 static p2pi_span
@@ -155,7 +155,7 @@ append_piece(char *text, p2pi_span piece, const char *separator)
 }
 
 static p2p_status
-sort_arguments(const p2p_entry *entry, p2pi_span inside, arguments *a)
+sort_arguments(const p2p_entry *entry, p2pi_span inside, inner_specs *a)
 {
     p2pi_span piece;
 
@@ -179,12 +179,12 @@ sort_arguments(const p2p_entry *entry, p2pi_span inside, arguments *a)
 }
 
 static p2p_status
-choose_scheme(p2pi_codec *c, p2pi_span spec, size_t open, place at)
+choose_scheme(p2pi_codec *c, p2pi_span spec, size_t open, codec_place at)
 {
     p2pi_span name = { spec.at, open }, inside = { spec.at + open + 1, spec.len - open - 2 };
     p2pi_span none = { "", 0 };
     const p2pi_compressor_vt *member;
-    arguments a;
+    inner_specs a;
     p2p_status st;
 
     if (spec.at[spec.len - 1] != ')')
@@ -231,7 +231,7 @@ find_follower(p2pi_span spec)
 }
 
 static p2p_status
-choose_follower(p2pi_codec *c, p2pi_span spec, size_t plus, place at)
+choose_follower(p2pi_codec *c, p2pi_span spec, size_t plus, codec_place at)
 {
     p2pi_span first = { spec.at, plus }, second = { spec.at + plus + 1, spec.len - plus - 1 };
     p2p_status st = choose_part(&c->part[0], second, at.arena);
@@ -255,7 +255,7 @@ open_scheme(p2pi_codec *c, p2pi_arena *arena)
 }
 
 static p2p_status
-open_span(p2pi_codec **out, p2pi_span spec, place at)
+open_span(p2pi_codec **out, p2pi_span spec, codec_place at)
 {
     p2pi_codec *c = p2pi_arena_take(at.arena, sizeof *c);
     const char *open = memchr(spec.at, '(', spec.len);
@@ -285,7 +285,7 @@ p2p_status
 p2pi_codec_open_layered(p2pi_codec **out, const char *spec, const p2p_shape *shape, p2pi_layers layers,
                         p2pi_arena *arena)
 {
-    place at = { shape, layers, arena, 0, 0 };
+    codec_place at = { shape, layers, arena, 0, 0 };
 
     *out = NULL;
     if (strlen(spec) >= P2PI_SPEC_MAX)

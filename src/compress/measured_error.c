@@ -21,11 +21,11 @@ typedef struct {
     uint8_t *message;
     double error, norm; /* sums of squares */
     double kept;        /* sum of <C(v), v> */
-} trial;
+} error_probe;
 
 /* The pieces begin at random places. A period would give the vector a low rank. */
 static void
-draw_vector(const trial *t, uint32_t draw)
+draw_vector(const error_probe *t, uint32_t draw)
 {
     p2p_random random = p2p_random_open(0, P2P_NODE_SHARED, draw, P2P_STREAM_METHOD);
     const p2p_view sample = p2p_view_of(t->sample);
@@ -42,7 +42,7 @@ draw_vector(const trial *t, uint32_t draw)
 }
 
 static p2p_status
-add_draw(trial *t, uint32_t draw)
+add_draw(error_probe *t, uint32_t draw)
 {
     const p2p_env env = { .node = P2P_NODE_SHARED, .round = draw, .scale = 1 };
     const p2p_view v = p2p_view_of(t->v);
@@ -63,7 +63,7 @@ add_draw(trial *t, uint32_t draw)
 }
 
 static p2p_status
-open_trial(trial *t, const p2pi_codec *c, p2pi_arena *arena)
+open_trial(error_probe *t, const p2pi_codec *c, p2pi_arena *arena)
 {
     const size_t n = c->shape.dim < SAMPLE ? c->shape.dim : SAMPLE;
     char spec[P2PI_SPEC_MAX];
@@ -81,7 +81,7 @@ open_trial(trial *t, const p2pi_codec *c, p2pi_arena *arena)
  * unbiased compressor shows this by a mean that is far from its input. Its bound is then the better estimate.
  */
 static double
-error_of(const trial *t)
+error_of(const error_probe *t)
 {
     const p2p_compressor_constants *k = &t->codec->info.constants;
 
@@ -92,7 +92,7 @@ static p2p_status
 measure(const p2pi_codec *c, double *error)
 {
     const unsigned flush = p2pi_flush_enter();
-    trial t = { 0 };
+    error_probe t = { 0 };
     p2pi_arena *arena;
     p2p_status st = p2pi_arena_new(&arena);
 

@@ -17,7 +17,7 @@ typedef struct {
     const p2pi_profile *usual;
     double *values; /* scratch: one for each site */
     p2pi_arena *arena;
-} site_list;
+} profile_list;
 
 const p2pi_profile *
 p2pi_profiles_usual(const p2pi_site_profiles *sites)
@@ -49,7 +49,7 @@ by_value(const void *a, const void *b)
 }
 
 static double
-largest_confirmed(const site_list *e, size_t count)
+largest_confirmed(const profile_list *e, size_t count)
 {
     qsort(e->values, count, sizeof *e->values, by_value);
     return e->values[count - 1 - e->f];
@@ -57,7 +57,7 @@ largest_confirmed(const site_list *e, size_t count)
 
 /* Equal values give exactly this value, so a constant column keeps the variance 0. */
 static double
-trimmed_mean(const site_list *e, size_t count)
+trimmed_mean(const profile_list *e, size_t count)
 {
     const double top = largest_confirmed(e, count);
     double below = 0;
@@ -70,7 +70,7 @@ trimmed_mean(const site_list *e, size_t count)
 /* ---- one column */
 
 static const p2pi_column_profile *
-column_of(const site_list *e, size_t site, size_t i)
+column_of(const profile_list *e, size_t site, size_t i)
 {
     return &e->site[site]->columns[i > 0 ? p2pi_profile_find(e->site[site], e->usual->columns[i].name, i) : 0];
 }
@@ -79,7 +79,7 @@ typedef enum { MEAN, VARIANCE, NEGATIVE_LOW, HIGH } statistic;
 
 /* Set e->values for the sites with numbers in column i, and return their count. */
 static size_t
-collect(const site_list *e, size_t i, statistic which, double centre)
+collect(const profile_list *e, size_t i, statistic which, double centre)
 {
     size_t count = 0;
 
@@ -95,7 +95,7 @@ collect(const site_list *e, size_t i, statistic which, double centre)
 }
 
 static p2p_status
-confirm_numbers(const site_list *e, size_t i, p2pi_profile *out)
+confirm_numbers(const profile_list *e, size_t i, p2pi_profile *out)
 {
     p2pi_column_profile *c = &out->columns[i];
     const size_t count = collect(e, i, MEAN, 0);
@@ -119,7 +119,7 @@ confirm_numbers(const site_list *e, size_t i, p2pi_profile *out)
 
 /* A site lists a level only once. The numbers of rows of a level are not confirmed, and are set to 1. */
 static p2p_status
-confirm_levels(const site_list *e, size_t i, p2pi_column_profile *out)
+confirm_levels(const profile_list *e, size_t i, p2pi_column_profile *out)
 {
     size_t total = 0, count = 0;
 
@@ -143,7 +143,7 @@ confirm_levels(const site_list *e, size_t i, p2pi_column_profile *out)
 /* ---- all columns */
 
 static void
-confirm_classes(const site_list *e, p2pi_class_list *out)
+confirm_classes(const profile_list *e, p2pi_class_list *out)
 {
     for (size_t site = 0; site < e->count; site++)
         for (size_t k = 0; k < e->site[site]->classes.count && out->count < P2PI_CLASSES_MAX; k++) {
@@ -158,7 +158,7 @@ confirm_classes(const site_list *e, p2pi_class_list *out)
 }
 
 static void
-confirm_sizes(const site_list *e, p2pi_profile *out)
+confirm_sizes(const profile_list *e, p2pi_profile *out)
 {
     double limit;
 
@@ -182,11 +182,11 @@ p2p_status
 p2pi_profiles_confirm(p2pi_profile *out, const p2pi_site_profiles *sites, const p2pi_profile *usual,
                       p2pi_arena *arena)
 {
-    site_list e = { .site = p2pi_arena_array(arena, sites->nodes, sizeof *e.site),
-                    .f = sites->f,
-                    .usual = usual,
-                    .values = p2pi_arena_array(arena, sites->nodes, sizeof *e.values),
-                    .arena = arena };
+    profile_list e = { .site = p2pi_arena_array(arena, sites->nodes, sizeof *e.site),
+                       .f = sites->f,
+                       .usual = usual,
+                       .values = p2pi_arena_array(arena, sites->nodes, sizeof *e.values),
+                       .arena = arena };
     p2p_status st = P2P_OK;
 
     if (e.site == NULL || e.values == NULL)

@@ -15,7 +15,7 @@
 /* Eight sums run side by side, entry i in lane i mod 8, at any width that the processor has; what is left over is a
  * ninth. */
 enum { LANES = 8 };
-typedef double lanes __attribute__((vector_size(LANES * sizeof(double))));
+typedef double row_lanes __attribute__((vector_size(LANES * sizeof(double))));
 
 static inline double
 fold(const double v[LANES])
@@ -28,12 +28,12 @@ P2PI_CLONES static void
 rows_dot4(size_t n, const double *const row[4], const double *x, double *u)
 {
     const double *a0 = row[0], *a1 = row[1], *a2 = row[2], *a3 = row[3];
-    lanes s0 = { 0 }, s1 = { 0 }, s2 = { 0 }, s3 = { 0 };
+    row_lanes s0 = { 0 }, s1 = { 0 }, s2 = { 0 }, s3 = { 0 };
     double sum[4][LANES], rest[4] = { 0 };
     size_t i;
 
     for (i = 0; i + LANES <= n; i += LANES) {
-        lanes at, v0, v1, v2, v3;
+        row_lanes at, v0, v1, v2, v3;
 
         memcpy(&at, x + i, sizeof at);
         memcpy(&v0, a0 + i, sizeof v0);

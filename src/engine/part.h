@@ -11,7 +11,7 @@
 #include <p2popt/pace.h>
 
 /** The function of the method that runs now. */
-typedef enum { P2PI_IN_START, P2PI_IN_SEND, P2PI_IN_OTHER } p2pi_caller;
+typedef enum { P2PI_IN_START, P2PI_IN_SEND, P2PI_IN_OTHER } p2pi_method_call;
 
 /** Features that `start` has used. */
 enum {
@@ -55,7 +55,7 @@ typedef struct {
     /* This stage. */
     const p2p_stage *stage;
     p2p_local_step local_step; /* of this pass, if the part is paced */
-    p2pi_caller caller;
+    p2pi_method_call caller;
     p2p_collective *active; /* collectives that have sent, in this order */
     size_t hop, hops;
     int rescaled;                   /* p2p_rescale has changed the state in this stage */

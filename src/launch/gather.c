@@ -16,18 +16,18 @@ typedef struct {
     uint8_t note_length[2]; /* little-endian */
     uint8_t note_hash[crypto_generichash_BYTES];
     uint8_t mac[crypto_auth_BYTES]; /* zeros without a secret */
-} record;
+} rank_record;
 
 _Static_assert(P2PI_NOTE_SIZE <= UINT16_MAX, "the length of a note has two bytes");
 
 static void
-write_place(record *r, size_t rank, size_t nodes)
+write_place(rank_record *r, size_t rank, size_t nodes)
 {
     snprintf(r->place, sizeof r->place, "p2popt %u/%u", (unsigned)rank, (unsigned)nodes);
 }
 
 static void
-write_mac(record *r, const char *secret)
+write_mac(rank_record *r, const char *secret)
 {
     static const char purpose[] = "p2popt: cards of an all-gather";
     uint8_t key[crypto_auth_KEYBYTES];
@@ -37,14 +37,14 @@ write_mac(record *r, const char *secret)
         return;
     crypto_generichash(key, sizeof key, (const uint8_t *)secret, strlen(secret), (const uint8_t *)purpose,
                        sizeof purpose);
-    crypto_auth(r->mac, (const uint8_t *)r, offsetof(record, mac), key);
+    crypto_auth(r->mac, (const uint8_t *)r, offsetof(rank_record, mac), key);
     sodium_memzero(key, sizeof key);
 }
 
 static p2p_status
-read_record(const record *r, size_t rank, size_t nodes, const char *secret, p2p_card *card)
+read_record(const rank_record *r, size_t rank, size_t nodes, const char *secret, p2p_card *card)
 {
-    record expected = *r;
+    rank_record expected = *r;
 
     write_place(&expected, rank, nodes);
     if (memcmp(expected.place, r->place, sizeof r->place) != 0)
@@ -64,7 +64,7 @@ read_record(const record *r, size_t rank, size_t nodes, const char *secret, p2p_
 }
 
 static p2p_status
-broadcast_note(const p2pi_group *group, const record *first, char note[P2PI_NOTE_SIZE])
+broadcast_note(const p2pi_launch_group *group, const rank_record *first, char note[P2PI_NOTE_SIZE])
 {
     const size_t length = first->note_length[0] | (size_t)first->note_length[1] << 8;
     uint8_t hash[sizeof first->note_hash], *all;
@@ -89,10 +89,10 @@ broadcast_note(const p2pi_group *group, const record *first, char note[P2PI_NOTE
 }
 
 p2p_status
-p2pi_gather_cards(const p2pi_group *group, const p2p_card *own, char note[P2PI_NOTE_SIZE], p2p_card *cards)
+p2pi_gather_cards(const p2pi_launch_group *group, const p2p_card *own, char note[P2PI_NOTE_SIZE], p2p_card *cards)
 {
     const size_t length = strlen(note);
-    record mine = { .note_length = { length & 255, (length >> 8) & 255 } }, *all;
+    rank_record mine = { .note_length = { length & 255, (length >> 8) & 255 } }, *all;
     const char *secret;
     p2p_status st = p2pi_launcher_secret(&secret);
 

@@ -23,7 +23,7 @@
 typedef struct {
     p2p_swarm *swarm;
     p2p_launch launch;
-    p2pi_group group;
+    p2pi_launch_group group;
     p2pi_meeting_address meeting; /* used if the group has no all-gather */
     p2p_card own;
     char note[P2PI_NOTE_SIZE]; /* a line KEY=VALUE for each key that rank 0 has set */
@@ -158,7 +158,7 @@ run_with_pmix(start *self, p2p_launch *results)
     p2pi_pmix pmix;
     p2p_status st = p2pi_pmix_open(&pmix, self->swarm->values.connect_timeout);
 
-    self->group = (p2pi_group){ pmix.own.rank, pmix.nodes, p2pi_pmix_gather, &pmix };
+    self->group = (p2pi_launch_group){ pmix.own.rank, pmix.nodes, p2pi_pmix_gather, &pmix };
     if (st == P2P_OK && (st = run(self, results)) == P2P_OK)
         p2pi_pmix_close();
     return st;
@@ -170,7 +170,7 @@ run_with_meeting(start *self, const p2p_launcher *launcher, p2p_launch *results)
     const p2p_status st =
         p2pi_meeting_address_find(&self->meeting, launcher, &self->launch, self->swarm->values.connect_timeout);
 
-    self->group = (p2pi_group){ .rank = launcher->rank, .nodes = launcher->nodes };
+    self->group = (p2pi_launch_group){ .rank = launcher->rank, .nodes = launcher->nodes };
     if (self->launch.coordinator == NULL)
         self->launch.coordinator = self->meeting.host;
     return st == P2P_OK ? run(self, results) : st;

@@ -51,7 +51,7 @@ p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank)
 /* ---- tickets */
 
 static void
-cancel(p2pi_issued_ticket **ticket, p2pi_refusal fate)
+cancel(p2pi_issued_ticket **ticket, p2pi_admission fate)
 {
     if (*ticket != NULL)
         (*ticket)->fate = fate;
@@ -96,7 +96,7 @@ p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticke
 /* ---- guests */
 
 void
-p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_refusal refusal)
+p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission refusal)
 {
     p2pi_place *place = &self->places[rank];
 
@@ -166,7 +166,7 @@ enter_card(p2pi_guest_list *self, size_t rank, p2p_card card)
     self->cards[rank] = card;
 }
 
-static p2pi_refusal
+static p2pi_admission
 arrive(p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
 {
     p2pi_place *place = &self->places[rank];
@@ -189,7 +189,7 @@ holds(const p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
     return strcmp(self->cards[rank].public_key, knock->card.public_key) == 0;
 }
 
-static p2pi_refusal
+static p2pi_admission
 admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
 {
     const p2pi_issued_ticket *ticket = find_ticket(self, knock->secret);
@@ -202,7 +202,7 @@ admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
     return now < ticket->expiry ? arrive(self, *rank, knock) : P2PI_REFUSED_EXPIRED;
 }
 
-static p2pi_refusal
+static p2pi_admission
 admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, size_t *rank)
 {
     if (sodium_memcmp(self->secret, knock->secret, P2PI_SECRET_BYTES) != 0)
@@ -214,10 +214,10 @@ admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, size_t *rank)
     return holds(self, *rank, knock) ? P2PI_ADMITTED : arrive(self, *rank, knock);
 }
 
-p2pi_refusal
+p2pi_admission
 p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
 {
-    const p2pi_refusal refusal =
+    const p2pi_admission refusal =
         self->secret != NULL ? admit_by_secret(self, knock, rank) : admit_by_ticket(self, knock, now, rank);
     p2pi_place *place;
 

@@ -19,7 +19,7 @@ typedef struct {
     uint8_t secret[P2PI_SECRET_BYTES];
     size_t rank;
     double expiry;
-    p2pi_refusal fate; /* P2PI_ADMITTED: it is unused and valid */
+    p2pi_admission fate; /* P2PI_ADMITTED: it is unused and valid */
 } p2pi_issued_ticket;
 
 typedef struct {
@@ -49,9 +49,9 @@ p2p_status p2pi_guest_list_open(p2pi_guest_list *self);
 void p2pi_guest_list_close(p2pi_guest_list *self);
 
 /** Record the knock of a guest that has proved the key of its card. Its rank is set unless it is refused. */
-p2pi_refusal p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank);
+p2pi_admission p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank);
 /** Free a place. Later knocks with its ticket get this refusal. */
-void p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_refusal refusal);
+void p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission refusal);
 /** Find the silent guests and the expired tickets. */
 void p2pi_guest_list_review(p2pi_guest_list *self, double now);
 

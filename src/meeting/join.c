@@ -63,7 +63,7 @@ check_ticket(const guest *self)
 static p2p_status
 visit_with_free_port(guest *self, p2pi_visit *visit, p2p_card **cards)
 {
-    p2pi_refusal refusal;
+    p2pi_admission refusal;
     p2p_status st;
 
     visit->refusal = &refusal;

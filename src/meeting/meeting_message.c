@@ -29,13 +29,13 @@ static const struct {
 };
 
 const char *
-p2pi_refusal_reason(p2pi_refusal refusal)
+p2pi_refusal_reason(p2pi_admission refusal)
 {
     return refusals[refusal].reason;
 }
 
 const char *
-p2pi_refusal_remedy(p2pi_refusal refusal)
+p2pi_refusal_remedy(p2pi_admission refusal)
 {
     return refusals[refusal].remedy;
 }

@@ -42,7 +42,7 @@ typedef enum {
     P2PI_REPLY_WAIT,   /* number: the nodes that are ready */
     P2PI_REPLY_OFFER,  /* text: the settings */
     P2PI_REPLY_CARDS,  /* text: one line for each node */
-    P2PI_REPLY_REFUSAL /* number: a p2pi_refusal */
+    P2PI_REPLY_REFUSAL /* number: a p2pi_admission */
 } p2pi_reply_kind;
 
 /** A refusal has no free text, so an inviter cannot write to the terminal of a guest. */
@@ -61,11 +61,11 @@ typedef enum {
     P2PI_REFUSED_ENDED,
     P2PI_REFUSED_GENERATION,
     P2PI_REFUSALS
-} p2pi_refusal;
+} p2pi_admission;
 
 /** What has happened, and what the guest can do. */
-const char *p2pi_refusal_reason(p2pi_refusal refusal);
-const char *p2pi_refusal_remedy(p2pi_refusal refusal);
+const char *p2pi_refusal_reason(p2pi_admission refusal);
+const char *p2pi_refusal_remedy(p2pi_admission refusal);
 
 typedef struct {
     p2pi_reply_kind kind;

@@ -19,7 +19,7 @@ typedef struct {
     p2pi_stance stance;
     uint8_t offer[P2PI_OFFER_DIGEST]; /* to which the stance refers */
     int was_refused;
-} member;
+} old_member;
 
 struct p2pi_old_members {
     const p2p_meeting *meeting;
@@ -29,7 +29,7 @@ struct p2pi_old_members {
     uint8_t digest[P2PI_OFFER_DIGEST];
     char *cards; /* NULL until they may leave */
     int are_expected, has_asked_own_node, has_failed;
-    member of[]; /* by rank. Entry 0 is not used */
+    old_member of[]; /* by rank. Entry 0 is not used */
 };
 
 p2p_status
@@ -79,13 +79,13 @@ label_of(const p2pi_old_members *self, size_t rank)
 }
 
 static int
-has_proposal(const p2pi_old_members *self, const member *m)
+has_proposal(const p2pi_old_members *self, const old_member *m)
 {
     return self->proposal != NULL && memcmp(m->offer, self->digest, sizeof self->digest) == 0;
 }
 
 static int
-agrees(const p2pi_old_members *self, const member *m)
+agrees(const p2pi_old_members *self, const old_member *m)
 {
     return has_proposal(self, m) && m->stance == P2PI_GUEST_AGREES && p2pi_clock() - m->heard < P2PI_MEETING_SILENCE;
 }
@@ -94,7 +94,7 @@ agrees(const p2pi_old_members *self, const member *m)
 static void
 answer(p2pi_old_members *self, size_t rank)
 {
-    const member *m = &self->of[rank];
+    const old_member *m = &self->of[rank];
     p2pi_reply reply = { .kind = P2PI_REPLY_WAIT, .rank = rank, .nodes = self->nodes };
 
     if (self->has_failed || m->stance == P2PI_GUEST_DECLINES || m->stance == P2PI_GUEST_LEAVES) {
@@ -111,7 +111,7 @@ answer(p2pi_old_members *self, size_t rank)
 }
 
 static void
-refuse(p2pi_old_members *self, const p2pi_caller *to, p2pi_refusal refusal)
+refuse(p2pi_old_members *self, const p2pi_caller *to, p2pi_admission refusal)
 {
     p2pi_door_send(self->door, to, &(p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = refusal });
 }
@@ -119,7 +119,7 @@ refuse(p2pi_old_members *self, const p2pi_caller *to, p2pi_refusal refusal)
 static void
 record(p2pi_old_members *self, size_t rank, const p2pi_caller *caller, const p2pi_knock *knock)
 {
-    member *m = &self->of[rank];
+    old_member *m = &self->of[rank];
     const int had_agreed = agrees(self, m);
 
     if (m->heard == 0)

@@ -108,13 +108,13 @@ answer_all(reception *self)
 }
 
 static void
-send_refusal(reception *self, const p2pi_caller *to, p2pi_refusal refusal)
+send_refusal(reception *self, const p2pi_caller *to, p2pi_admission refusal)
 {
     p2pi_door_send(self->door, to, &(p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = refusal });
 }
 
 static void
-refuse(reception *self, const p2pi_delivery *delivery, p2pi_refusal refusal)
+refuse(reception *self, const p2pi_delivery *delivery, p2pi_admission refusal)
 {
     send_refusal(self, &delivery->from, refusal);
     if (refusal != P2PI_REFUSED_BY_INVITER && self->refusals++ < REFUSALS)
@@ -184,7 +184,7 @@ take(reception *self, const p2pi_delivery *delivery)
     const int was_ready = is_ready_guest(self, delivery->key);
     p2pi_knock knock;
     const p2p_status st = p2pi_knock_decode(&knock, delivery->bytes, delivery->len);
-    p2pi_refusal refusal = st == P2P_ENOTSUP ? P2PI_REFUSED_VERSION : P2PI_REFUSED_CARD;
+    p2pi_admission refusal = st == P2P_ENOTSUP ? P2PI_REFUSED_VERSION : P2PI_REFUSED_CARD;
     size_t rank = 0;
 
     if (st == P2P_OK && p2pi_old_members_take(self->members, delivery, &knock)) {

@@ -193,9 +193,9 @@ take_reply(visit *self, zmq_msg_t *message)
         return take_cards(self, &reply);
     case P2PI_REPLY_REFUSAL:
         if (self->config->refusal != NULL)
-            *self->config->refusal = (p2pi_refusal)reply.number;
-        return p2p_fail(P2P_EREFUSED, "%s: %s", p2pi_refusal_reason((p2pi_refusal)reply.number),
-                        p2pi_refusal_remedy((p2pi_refusal)reply.number));
+            *self->config->refusal = (p2pi_admission)reply.number;
+        return p2p_fail(P2P_EREFUSED, "%s: %s", p2pi_refusal_reason((p2pi_admission)reply.number),
+                        p2pi_refusal_remedy((p2pi_admission)reply.number));
     default:
         take_progress(self, &reply);
         return P2P_OK;

@@ -17,7 +17,7 @@ typedef struct {
     void *user;
     /** For an old member, who waits only `seconds` for the first reply: set to 1 if one has come. Otherwise NULL. */
     int *was_heard;
-    p2pi_refusal *refusal; /* gets the reason if the inviter refuses; may be NULL */
+    p2pi_admission *refusal; /* gets the reason if the inviter refuses; may be NULL */
 } p2pi_visit;
 
 /**

@@ -51,7 +51,7 @@ p2pi_reaches_worst_case(const p2p_compressor_constants *c)
 }
 
 p2p_status
-p2pi_loss_of(p2p_context *m, p2pi_tamed *out)
+p2pi_compressor_class_of(p2p_context *m, p2pi_tamed *out)
 {
     const double real = 8.0 * (double)p2p_dtype_size(m->setting->type);
     const p2p_compressor_constants *c;
@@ -77,7 +77,7 @@ p2pi_loss_of(p2p_context *m, p2pi_tamed *out)
 p2p_status
 p2pi_tame(p2p_context *m, p2pi_tamed *out)
 {
-    p2p_status st = p2pi_loss_of(m, out);
+    p2p_status st = p2pi_compressor_class_of(m, out);
 
     if (st == P2P_OK && out->loss == P2PI_CONTRACTIVE && !(out->delta > 0))
         return p2p_fail(P2P_EINVAL, "gossip=auto: the compressor has no known contraction; give gossip");

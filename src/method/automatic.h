@@ -12,18 +12,18 @@ typedef enum {
     P2PI_HARSH,       /* unbiased, with a large error: diverges if it is not scaled */
     P2PI_CONTRACTIVE, /* biased */
     P2PI_ONE_BIT      /* biased, one bit per entry: much better than its worst case */
-} p2pi_loss;
+} p2pi_compressor_class;
 
 /** The swarm's compressor, as a method uses it. */
 typedef struct {
-    p2pi_loss loss;
+    p2pi_compressor_class loss;
     double delta;   /* contraction; 1 for a lossless one, NaN if it is unknown */
     double error;   /* measured relative squared error before scaling; 0 for a deterministic one */
     unsigned flags; /* for p2p_open: P2P_SCALED or 0 */
 } p2pi_tamed;
 
 /** Describe the compressor as it is. */
-p2p_status p2pi_loss_of(p2p_context *m, p2pi_tamed *out);
+p2p_status p2pi_compressor_class_of(p2p_context *m, p2pi_tamed *out);
 /** The same, but a P2PI_HARSH compressor is described in its scaled form, which is contractive. P2P_EINVAL: no delta. */
 p2p_status p2pi_tame(p2p_context *m, p2pi_tamed *out);
 /** Returns 1 if the compressor does not prefer large entries, as randk. The lag of an entry then has no bound. */

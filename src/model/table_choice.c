@@ -277,10 +277,10 @@ label_needs_text(const chooser *self)
 /* ---- the features */
 
 /* The option use overrules a guess. Other sites may have more values in a column. */
-static p2pi_verdict
+static p2pi_column_quality
 verdict_of(const chooser *self, size_t i)
 {
-    const p2pi_verdict verdict = p2pi_column_verdict(&self->survey, i);
+    const p2pi_column_quality verdict = p2pi_column_verdict(&self->survey, i);
 
     if (verdict == P2PI_COLUMN_IDENTIFIER || verdict == P2PI_COLUMN_FREE_TEXT)
         return is_given(self, "use") ? P2PI_COLUMN_PLAIN : verdict;
@@ -289,7 +289,7 @@ verdict_of(const chooser *self, size_t i)
 }
 
 static void
-explain_columns(chooser *self, p2pi_verdict verdict, const char *finding)
+explain_columns(chooser *self, p2pi_column_quality verdict, const char *finding)
 {
     size_t count = 0;
 
@@ -313,7 +313,7 @@ list_columns(chooser *self)
     if (label_needs_text(self))
         add_column(self, self->text, 0);
     for (size_t i = 1; i < self->survey.table.roles.count; i++) {
-        const p2pi_verdict verdict = verdict_of(self, i);
+        const p2pi_column_quality verdict = verdict_of(self, i);
 
         if (verdict == P2PI_COLUMN_SPOILED)
             return refuse_spoiled(self, i);

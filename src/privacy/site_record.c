@@ -18,12 +18,12 @@ typedef struct {
     int is_announced;
     uint64_t count, bytes;
     time_t first, last;
-} tally;
+} message_tally;
 
 struct p2pi_site_record {
     FILE *file;
     size_t nodes, rank;
-    tally of[][P2PI_KIND_END]; /* by receiver. The requester follows the nodes */
+    message_tally of[][P2PI_KIND_END]; /* by receiver. The requester follows the nodes */
 };
 
 /* ---- the facts of a run */
@@ -84,11 +84,11 @@ typedef struct {
     size_t rank;
     json_t *sites;        /* of the present swarm */
     history own, earlier; /* of this rank, and of other ranks in other swarms */
-} reading;
+} record_reading;
 
 /* Other lines are ignored, because a full disk or a crash may have cut one short. */
 static void
-read_line(reading *self, const char *line)
+read_line(record_reading *self, const char *line)
 {
     json_t *entry = json_loads(line, 0, NULL), *sites;
     history *h =
@@ -115,7 +115,7 @@ read_line(reading *self, const char *line)
 p2p_status
 p2pi_site_record_last_run(const char *path, const p2p_swarm *swarm, size_t rank, p2pi_run_facts *out)
 {
-    reading r = { .rank = rank };
+    record_reading r = { .rank = rank };
     struct stat kind;
     char *line = NULL;
     size_t cap = 0;
@@ -231,7 +231,7 @@ write_head(const p2pi_site_record *self, const char *event, size_t receiver, p2p
     fprintf(self->file, ",\"message\":\"%s\"", p2pi_kind_name(kind));
 }
 
-static tally *
+static message_tally *
 tally_of(p2pi_site_record *self, size_t receiver, p2pi_kind kind)
 {
     return &self->of[receiver < self->nodes ? receiver : self->nodes][kind];
@@ -241,7 +241,7 @@ int
 p2pi_site_record_announce(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len)
 {
     p2pi_kind kind;
-    tally *t;
+    message_tally *t;
 
     if (self == NULL || (t = tally_of(self, receiver, kind = kind_of(message, len)))->is_announced)
         return 1;
@@ -253,7 +253,7 @@ p2pi_site_record_announce(p2pi_site_record *self, size_t receiver, const uint8_t
 void
 p2pi_site_record_count(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len)
 {
-    tally *t;
+    message_tally *t;
 
     if (self == NULL)
         return;
@@ -271,7 +271,7 @@ p2pi_site_record_sum_up(p2pi_site_record *self)
         return;
     for (size_t receiver = 0; receiver <= self->nodes; receiver++)
         for (p2pi_kind kind = P2PI_HELLO; kind < P2PI_KIND_END; kind++) {
-            tally *t = &self->of[receiver][kind];
+            message_tally *t = &self->of[receiver][kind];
 
             if (t->count == 0)
                 continue;

@@ -13,7 +13,7 @@
 
 typedef struct {
     int64_t dim;
-} consensus;
+} consensus_param;
 
 enum { DIM_DEFAULT = 20 };
 
@@ -40,7 +40,7 @@ check_rows(const p2p_problem *self, int64_t dim)
 static p2p_status
 consensus_open(p2p_problem *self)
 {
-    const consensus *s = self->state;
+    const consensus_param *s = self->state;
     size_t dim = s->dim == P2P_AUTO_INT ? DIM_DEFAULT : (size_t)s->dim;
     p2p_status st;
 
@@ -82,14 +82,15 @@ consensus_start(p2p_problem *self, double *x)
 }
 
 static const p2p_option consensus_options[] = {
-    { "dim", P2P_OPT_INT, "auto", "1", "1e9", "dimension; auto: from the data, or 20", offsetof(consensus, dim) },
+    { "dim", P2P_OPT_INT, "auto", "1", "1e9", "dimension; auto: from the data, or 20",
+      offsetof(consensus_param, dim) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_problem_vt p2pi_problem_consensus = {
     .entry = { "consensus", "f = 0: agree on the mean of random starting points, or of the rows of a file",
-               "DeGroot, JASA 1974", consensus_options, sizeof(consensus) },
+               "DeGroot, JASA 1974", consensus_options, sizeof(consensus_param) },
     .traits = P2PI_PROBLEM_VALUES,
-    .state_size = sizeof(consensus),
+    .state_size = sizeof(consensus_param),
     .open = consensus_open,
     .value = consensus_value,
     .grad = consensus_grad,

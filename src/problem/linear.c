@@ -102,11 +102,11 @@ regular_curve(regular kind, double lambda, double x)
 typedef struct {
     p2pi_pick pick;
     double b[P2PI_BLOCK], u[P2PI_BLOCK];
-} block;
+} row_block;
 
 /* x NULL: the products are not needed. */
 static int
-next_block(const linear *s, block *k, size_t all, const double *x)
+next_block(const linear *s, row_block *k, size_t all, const double *x)
 {
     if (!p2pi_pick_next(&k->pick, all, p2pi_rows_block(&s->a)))
         return 0;
@@ -127,7 +127,7 @@ weight_of(const linear *s, size_t row)
 
 /* The weighted phi, phi' or phi'' of a block. A row of weight 0 has no effect, also if its loss overflows. */
 static void
-apply(const linear *s, p2pi_loss_pass *pass, const block *k, const double *u, double *out)
+apply(const linear *s, p2pi_loss_pass *pass, const row_block *k, const double *u, double *out)
 {
     pass(s->param.width, k->pick.count, u, k->b, out);
     for (size_t i = 0; s->weights != NULL && i < k->pick.count; i++) {
@@ -141,7 +141,7 @@ static double
 linear_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 {
     const linear *s = self->state;
-    block k = { .pick = { idx, 0, 0 } };
+    row_block k = { .pick = { idx, 0, 0 } };
     double sum = 0;
 
     while (next_block(s, &k, m, x)) {
@@ -158,7 +158,7 @@ static void
 linear_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
     const linear *s = self->state;
-    block k = { .pick = { idx, 0, 0 } };
+    row_block k = { .pick = { idx, 0, 0 } };
 
     memset(g, 0, self->dim * sizeof *g);
     while (next_block(s, &k, m, x)) {
@@ -177,7 +177,7 @@ static void
 linear_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 {
     const linear *s = self->state;
-    block k = { .pick = { NULL, 0, 0 } };
+    row_block k = { .pick = { NULL, 0, 0 } };
 
     memset(h, 0, self->dim * sizeof *h);
     while (next_block(s, &k, self->samples, x)) {
@@ -197,7 +197,7 @@ linear_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 
 /* w = the minimum of phi'' within `margin` of each product. phi'' is unimodal, so it is at one of the two ends. */
 static void
-least_curves(const p2p_problem *self, const block *k, double margin, double *w)
+least_curves(const p2p_problem *self, const row_block *k, double margin, double *w)
 {
     const linear *s = self->state;
 
@@ -219,7 +219,7 @@ hessian_within(p2p_problem *self, const double *x, double margin, double *h)
     const linear *s = self->state;
     const size_t d = self->dim;
     double *work = p2pi_problem_hessian_work(self, p2pi_rows_gram_work(&s->a));
-    block k = { .pick = { NULL, 0, 0 } };
+    row_block k = { .pick = { NULL, 0, 0 } };
 
     if (work == NULL)
         return P2P_ENOMEM;
@@ -268,7 +268,7 @@ static double
 linear_accuracy(p2p_problem *self, const double *x)
 {
     const linear *s = self->state;
-    block k = { .pick = { NULL, 0, 0 } };
+    row_block k = { .pick = { NULL, 0, 0 } };
     double right = 0, all = 0;
 
     while (next_block(s, &k, self->samples, x)) {

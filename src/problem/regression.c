@@ -16,9 +16,9 @@ typedef struct p2pi_references {
     p2pi_problem_vt outer;
     size_t count, *entries;
     double *x, *v; /* scratch for P x and P v */
-} references;
+} reference_levels;
 
-static const references *
+static const reference_levels *
 references_of(const p2p_problem *self)
 {
     return self->regression.references;
@@ -29,7 +29,7 @@ references_of(const p2p_problem *self)
 static const double *
 project(const p2p_problem *self, const double *x, double *out)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
 
     if (x == NULL)
         return NULL;
@@ -40,7 +40,7 @@ project(const p2p_problem *self, const double *x, double *out)
 }
 
 static void
-pin_vector(const references *r, const double *x, double *g)
+pin_vector(const reference_levels *r, const double *x, double *g)
 {
     for (size_t i = 0; i < r->count; i++)
         g[r->entries[i]] = curvature * x[r->entries[i]];
@@ -49,7 +49,7 @@ pin_vector(const references *r, const double *x, double *g)
 static p2p_status
 pin_matrix(const p2p_problem *self, double *h, p2p_status st)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
 
     for (size_t i = 0; i < r->count; i++)
         for (size_t j = 0, k = r->entries[i]; j < self->dim; j++)
@@ -60,7 +60,7 @@ pin_matrix(const p2p_problem *self, double *h, p2p_status st)
 static double
 pinned_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
     double squares = 0;
 
     for (size_t i = 0; i < r->count; i++)
@@ -71,7 +71,7 @@ pinned_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 static void
 pinned_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
 
     r->inner->grad(self, project(self, x, r->x), idx, m, g);
     pin_vector(r, x, g);
@@ -80,7 +80,7 @@ pinned_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, dou
 static void
 pinned_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
 
     r->inner->hvp(self, project(self, x, r->x), project(self, v, r->v), h);
     pin_vector(r, v, h);
@@ -89,7 +89,7 @@ pinned_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 static p2p_status
 pinned_hessian(p2p_problem *self, const double *x, double *h)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
 
     return pin_matrix(self, h, r->inner->hessian(self, project(self, x, r->x), h));
 }
@@ -97,7 +97,7 @@ pinned_hessian(p2p_problem *self, const double *x, double *h)
 static p2p_status
 pinned_least_hessian(p2p_problem *self, const double *x, double *h, double *radius)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
 
     return pin_matrix(self, h, r->inner->least_hessian(self, project(self, x, r->x), h, radius));
 }
@@ -121,7 +121,7 @@ pinned_constants(p2p_problem *self, double *smoothness, double *convexity)
 static double
 pinned_accuracy(p2p_problem *self, const double *x)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
 
     return r->inner->accuracy(self, project(self, x, r->x));
 }
@@ -129,7 +129,7 @@ pinned_accuracy(p2p_problem *self, const double *x)
 static p2p_status
 pinned_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
 
     return r->inner->describe(self, project(self, x, r->x), out);
 }
@@ -160,7 +160,7 @@ reference_of(const p2p_data *data, const p2p_column *column)
 
 /* Without an intercept, the first text column keeps all levels, as in R. The baseline hazard is an intercept. */
 static void
-choose_entries(const p2p_problem *self, references *r)
+choose_entries(const p2p_problem *self, reference_levels *r)
 {
     const p2p_schema *schema = &self->data->schema;
     int has_constant = self->layer_count > 1 || self->regression.family == P2PI_COX;
@@ -178,7 +178,7 @@ p2p_status
 p2pi_problem_regression(p2p_problem *self, const p2pi_regression *facts)
 {
     const size_t columns = self->data->schema.column_count;
-    references *r;
+    reference_levels *r;
 
     self->regression = *facts;
     if (!p2pi_problem_is_plain(self) || columns == 0)
@@ -202,7 +202,7 @@ p2pi_problem_regression(p2p_problem *self, const p2pi_regression *facts)
 int
 p2pi_problem_is_reference(const p2p_problem *self, size_t entry)
 {
-    const references *r = references_of(self);
+    const reference_levels *r = references_of(self);
 
     for (size_t i = 0; r != NULL && i < r->count; i++)
         if (r->entries[i] == entry)

@@ -22,7 +22,7 @@ typedef struct {
 typedef struct {
     robust_param param; /* first: options are parsed into it */
     double *product;    /* scratch for the derivative: twice p + m_i entries */
-} robust;
+} robust_ls;
 
 static size_t
 features_of(const p2p_problem *self)
@@ -40,7 +40,7 @@ own_block(const p2p_problem *self)
 static p2p_status
 robust_open(p2p_problem *self)
 {
-    robust *s = self->state;
+    robust_ls *s = self->state;
     p2p_status st;
 
     self->flags |= P2P_PROBLEM_GAME;
@@ -56,7 +56,7 @@ robust_open(p2p_problem *self)
 static double
 robust_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 {
-    const robust *s = self->state;
+    const robust_ls *s = self->state;
     const double *y = x + own_block(self), *b = self->data->labels;
     double sum = 0;
     double u[P2PI_BLOCK]; /* A x */
@@ -74,7 +74,7 @@ robust_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 static void
 robust_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
-    const robust *s = self->state;
+    const robust_ls *s = self->state;
     const double *y = x + own_block(self), *b = self->data->labels;
     const double share = 1 / (double)m;
     double *own = g + own_block(self);
@@ -97,7 +97,7 @@ robust_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, dou
 static void
 multiply(const p2p_problem *self, int transposed, const double *v, double *h)
 {
-    const robust *s = self->state;
+    const robust_ls *s = self->state;
     const size_t p = features_of(self), m = self->samples;
     const double share = 1 / (double)m, sign = transposed ? -1 : 1;
     double u[P2PI_BLOCK]; /* A x */
@@ -126,7 +126,7 @@ place_of(const p2p_problem *self, size_t i)
 static p2p_status
 robust_hessian(p2p_problem *self, const double *x, double *h)
 {
-    const robust *s = self->state;
+    const robust_ls *s = self->state;
     const size_t n = features_of(self) + self->samples;
     double *unit = s->product, *column = unit + n;
 
@@ -145,7 +145,7 @@ robust_hessian(p2p_problem *self, const double *x, double *h)
 static void
 robust_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 {
-    const robust *s = self->state;
+    const robust_ls *s = self->state;
     const size_t n = features_of(self) + self->samples;
     double *own = s->product, *product = own + n;
 
@@ -162,7 +162,7 @@ static void
 square(void *user, const double *x, double *y)
 {
     const p2p_problem *self = user;
-    const robust *s = self->state;
+    const robust_ls *s = self->state;
 
     multiply(self, 0, x, s->product);
     multiply(self, 1, s->product, y);
@@ -196,7 +196,7 @@ const p2pi_problem_vt p2pi_problem_robust_ls = {
     .entry = { "robust-ls", "least squares against an adversary who moves the labels: a game",
                "El Ghaoui, Lebret, SIAM J. Matrix Anal. Appl. 18, 1997", robust_options, sizeof(robust_param) },
     .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE,
-    .state_size = sizeof(robust),
+    .state_size = sizeof(robust_ls),
     .open = robust_open,
     .describe = robust_describe,
     .value = robust_value,

@@ -37,17 +37,17 @@ typedef struct {
 typedef struct {
     p2pi_pick pick;
     double largest[P2PI_BLOCK], sum[P2PI_BLOCK];
-} block;
+} score_block;
 
 static uint32_t
-label_of(const softmax *s, const block *b, size_t i)
+label_of(const softmax *s, const score_block *b, size_t i)
 {
     return s->labels[p2pi_pick_at(&b->pick, i)];
 }
 
 /* Scores of every class, z[c * most + i] for row i of the block. */
 static void
-scores(const softmax *s, const block *b, const double *x, double *z)
+scores(const softmax *s, const score_block *b, const double *x, double *z)
 {
     for (size_t c = 0; c < s->k; c++) {
         p2pi_rows_times(s->a, b->pick, x + c * s->p, z + c * s->most);
@@ -68,7 +68,7 @@ mean_intercept(const softmax *s, const double *x)
 
 /* z becomes exp(z - largest), with the sum of each row: no overflow for any finite score. */
 static void
-exponentials(const softmax *s, block *b)
+exponentials(const softmax *s, score_block *b)
 {
     const size_t n = b->pick.count;
 
@@ -88,7 +88,7 @@ exponentials(const softmax *s, block *b)
 
 /* z becomes P: the probability of each class. */
 static void
-probabilities(const softmax *s, block *b, const double *x)
+probabilities(const softmax *s, score_block *b, const double *x)
 {
     scores(s, b, x, s->z);
     exponentials(s, b);
@@ -101,7 +101,7 @@ static double
 softmax_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 {
     const softmax *s = self->state;
-    block b = { .pick = { idx, 0, 0 } };
+    score_block b = { .pick = { idx, 0, 0 } };
     double sum = 0, squares;
 
     while (p2pi_pick_next(&b.pick, m, s->most)) {
@@ -132,7 +132,7 @@ finish(const p2p_problem *self, size_t m, const double *x, double *g)
 }
 
 static void
-add_classes(const softmax *s, const block *b, const double *z, double *g)
+add_classes(const softmax *s, const score_block *b, const double *z, double *g)
 {
     for (size_t c = 0; c < s->k; c++) {
         p2pi_rows_add(s->a, b->pick, z + c * s->most, g + c * s->p);
@@ -145,7 +145,7 @@ static void
 softmax_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
     const softmax *s = self->state;
-    block b = { .pick = { idx, 0, 0 } };
+    score_block b = { .pick = { idx, 0, 0 } };
 
     memset(g, 0, self->dim * sizeof *g);
     while (p2pi_pick_next(&b.pick, m, s->most)) {
@@ -162,7 +162,7 @@ static void
 softmax_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 {
     const softmax *s = self->state;
-    block b = { .pick = { NULL, 0, 0 } };
+    score_block b = { .pick = { NULL, 0, 0 } };
 
     memset(h, 0, self->dim * sizeof *h);
     while (p2pi_pick_next(&b.pick, self->samples, s->most)) {
@@ -183,7 +183,7 @@ softmax_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 
 /* Block (c, e) of the Hessian, e >= c: A' diag(p_c ([c = e] - p_e)) A / m. */
 static void
-add_hessian_blocks(const p2p_problem *self, const block *b, double *h, double *work)
+add_hessian_blocks(const p2p_problem *self, const score_block *b, double *h, double *work)
 {
     const softmax *s = self->state;
 
@@ -220,7 +220,7 @@ softmax_hessian(p2p_problem *self, const double *x, double *h)
     const softmax *s = self->state;
     const size_t d = self->dim;
     double *work = p2pi_problem_hessian_work(self, p2pi_rows_gram_work(s->a) + d);
-    block b = { .pick = { NULL, 0, 0 } };
+    score_block b = { .pick = { NULL, 0, 0 } };
 
     if (work == NULL)
         return P2P_ENOMEM;

@@ -16,13 +16,13 @@ typedef struct {
     size_t count;
     total own, others;
     double weight; /* sum over the reports of all nodes that others have heard */
-} table_row;
+} share_row;
 
 struct p2pi_share_table {
     size_t nodes;
     const unsigned char *ignored;
     p2p_site_share *joined;
-    table_row row[];
+    share_row row[];
 };
 
 p2pi_share_table *
@@ -54,7 +54,7 @@ p2pi_share_table_destroy(p2pi_share_table **self)
 p2p_status
 p2pi_share_table_take(p2pi_share_table *self, const p2p_report *report)
 {
-    table_row *row = &self->row[report->rank];
+    share_row *row = &self->row[report->rank];
     const size_t bytes = report->share_count * sizeof *report->shares;
     p2p_site_share *copy = row->reported;
 
@@ -83,7 +83,7 @@ add(total *t, const p2p_share *use)
 
 /* Returns 1 if other nodes report on the site, and none of them has ever had its vector. */
 static int
-is_unheard(const table_row *site)
+is_unheard(const share_row *site)
 {
     return site->others.count > 0 && site->others.sum.weight == 0;
 }
@@ -92,11 +92,11 @@ static void
 add_reports(p2pi_share_table *self)
 {
     for (size_t i = 0; i < self->nodes; i++)
-        self->row[i] = (table_row){ .reported = self->row[i].reported, .count = self->row[i].count };
+        self->row[i] = (share_row){ .reported = self->row[i].reported, .count = self->row[i].count };
     for (size_t i = 0; i < self->nodes; i++)
         for (size_t k = 0; k < self->row[i].count; k++) {
             const p2p_site_share *s = &self->row[i].reported[k];
-            table_row *site = &self->row[s->rank];
+            share_row *site = &self->row[s->rank];
 
             if (self->ignored == NULL || !self->ignored[i])
                 add(s->rank == i ? &site->own : &site->others, &s->use);
@@ -114,7 +114,7 @@ p2pi_share_table_join(p2pi_share_table *self, const p2p_site_share **shares)
 
     add_reports(self);
     for (size_t i = 0; i < self->nodes; i++) {
-        const table_row *site = &self->row[i];
+        const share_row *site = &self->row[i];
         const total *t = site->others.count > 0 ? &site->others : &site->own;
         const double share = t->sum.weight > 0 ? site->weight * t->sum.share / t->sum.weight : 0;
 

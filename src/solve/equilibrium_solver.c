@@ -22,13 +22,13 @@ typedef struct {
     double *jacobian, *part; /* Newton's method */
     int *pivots;
     double residual;
-} search;
+} game_search;
 
 /* ---- without a set */
 
 /* next = x - J^-1 F(x), J the derivative of F at x. */
 static p2p_status
-newton_step(const search *s)
+newton_step(const game_search *s)
 {
     const size_t all = s->dim * s->dim;
     p2p_status st;
@@ -49,7 +49,7 @@ newton_step(const search *s)
 
 /* Steps as long as they make F smaller. */
 static p2p_status
-newton(search *s)
+newton(game_search *s)
 {
     double residual;
     p2p_status st;
@@ -69,7 +69,7 @@ newton(search *s)
 }
 
 static p2p_status
-solve_freely(search *s)
+solve_freely(game_search *s)
 {
     const size_t all = s->dim * s->dim;
     p2p_status st = P2P_ENOMEM;
@@ -93,7 +93,7 @@ solve_freely(search *s)
 
 /* 0.7 over the largest of the parts' Lipschitz constants. */
 static p2p_status
-step_of(const search *s, double *step)
+step_of(const game_search *s, double *step)
 {
     double largest = 0;
 
@@ -114,7 +114,7 @@ step_of(const search *s, double *step)
 
 /* z = P(x - step F(at)) */
 static p2p_status
-forward(const search *s, double step, const double *at, double *z)
+forward(const game_search *s, double step, const double *at, double *z)
 {
     p2p_status st = p2pi_mean_evaluate(s->mean, at, NULL, s->f, s->work);
 
@@ -126,7 +126,7 @@ forward(const search *s, double step, const double *at, double *z)
 
 /* Iterate until the residual reaches the rounding error. It is checked every 100 iterations. */
 static p2p_status
-solve_on_set(search *s)
+solve_on_set(game_search *s)
 {
     double step = 0, least = INFINITY;
     int rests = 0;
@@ -154,7 +154,7 @@ p2p_status
 p2pi_solve_equilibrium(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x)
 {
     const size_t dim = f->dim;
-    search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
+    game_search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
     double *memory = malloc(3 * dim * sizeof *memory), start;
     p2p_status st;
 

@@ -21,11 +21,11 @@ typedef struct {
     double *x, *y; /* iterate, extrapolated */
     double *next, *g, *work;
     double step, momentum;
-} search;
+} prox_search;
 
 /* 1/L of the mean. */
 static p2p_status
-choose_step(search *s)
+choose_step(prox_search *s)
 {
     double sum = 0;
 
@@ -46,7 +46,7 @@ choose_step(search *s)
 
 /* next = prox(y - step grad f(y)); x and y follow. */
 static p2p_status
-advance(search *s)
+advance(prox_search *s)
 {
     double grown = (1 + sqrt(1 + 4 * s->momentum * s->momentum)) / 2, uphill = 0;
     p2p_status st = p2pi_mean_evaluate(s->mean, s->y, NULL, s->g, s->work);
@@ -68,7 +68,7 @@ advance(search *s)
 }
 
 static p2p_status
-run(search *s)
+run(prox_search *s)
 {
     double start, residual, least = INFINITY;
     int rests = 0;
@@ -103,7 +103,7 @@ p2p_status
 p2pi_solve_proximal(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x)
 {
     const size_t dim = f->dim;
-    search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
+    prox_search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
     double *memory = malloc(4 * dim * sizeof *memory);
     p2p_status st;
 

@@ -26,12 +26,12 @@ typedef struct {
     double *work, *residual, *along, *product;
     double *hessian, *hessian_part; /* NULL: conjugate gradients */
     double value;
-} search;
+} smooth_search;
 
 /* ---- the Newton step by Cholesky */
 
 static p2p_status
-mean_hessian(const search *s)
+mean_hessian(const smooth_search *s)
 {
     const size_t all = s->dim * s->dim;
     p2p_status st;
@@ -49,7 +49,7 @@ mean_hessian(const search *s)
 
 /* Solve (H + shift I) step = -g, with the least shift tried that makes the matrix positive definite. */
 static p2p_status
-cholesky_step(const search *s)
+cholesky_step(const smooth_search *s)
 {
     double shift = 0, largest = 0;
     p2p_status st;
@@ -75,7 +75,7 @@ cholesky_step(const search *s)
 /* ---- the Newton step by conjugate gradients */
 
 static p2p_status
-mean_product(const search *s, const double *v, double *h)
+mean_product(const smooth_search *s, const double *v, double *h)
 {
     p2p_status st;
 
@@ -94,7 +94,7 @@ mean_product(const search *s, const double *v, double *h)
  * direction of no curvature ends the iteration; if it is the first, the step is steepest descent.
  */
 static p2p_status
-conjugate_step(const search *s)
+conjugate_step(const smooth_search *s)
 {
     const size_t d = s->dim;
     const double norm = p2p_vec_norm2(view(d, s->g)), goal = norm * fmin(0.1, sqrt(norm));
@@ -128,7 +128,7 @@ conjugate_step(const search *s)
 
 /* Move along the step; *moved = 0 when no length makes value or gradient smaller. */
 static p2p_status
-line_search(search *s, int *moved)
+line_search(smooth_search *s, int *moved)
 {
     const size_t d = s->dim;
     const double slope = p2p_vec_dot(view(d, s->g), view(d, s->step));
@@ -159,7 +159,7 @@ line_search(search *s, int *moved)
 }
 
 static p2p_status
-run(search *s)
+run(smooth_search *s)
 {
     double start, norm;
     p2p_status st;
@@ -189,7 +189,7 @@ p2p_status
 p2pi_solve_smooth(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x)
 {
     const size_t dim = f->dim;
-    search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
+    smooth_search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
     double *memory = calloc(8 * dim, sizeof *memory);
     p2p_status st = P2P_OK;
 

@@ -23,9 +23,9 @@ typedef struct {
     p2p_family family;
     const char *name, *version;
     char digest[2 * crypto_hash_sha256_BYTES + 1];
-} member;
+} plugin_entry;
 
-static member members[MEMBERS_MAX];
+static plugin_entry members[MEMBERS_MAX];
 static size_t member_count;
 
 /* ---- loading */
@@ -82,7 +82,7 @@ add_member(p2p_family family, const char *name, const char *version, const p2p_t
 {
     if (member_count == MEMBERS_MAX)
         return p2p_fail(P2P_ENOSPC, "the plug-ins have more than %d members", MEMBERS_MAX);
-    members[member_count] = (member){ .family = family, .name = name, .version = version };
+    members[member_count] = (plugin_entry){ .family = family, .name = name, .version = version };
     memcpy(members[member_count++].digest, digest->s, sizeof members->digest);
     return P2P_OK;
 }
@@ -164,7 +164,7 @@ names(const char *spec, const char *name)
 
 /* The options of a method may name compressors. */
 static int
-is_in_use(const member *m, const p2pi_description *v)
+is_in_use(const plugin_entry *m, const p2pi_description *v)
 {
     if (m->family == P2P_FAMILY_AGGREGATOR)
         return names(v->aggregator.s, m->name);
@@ -175,7 +175,7 @@ is_in_use(const member *m, const p2pi_description *v)
 static int
 by_name(const void *a, const void *b)
 {
-    const member *x = *(const member *const *)a, *y = *(const member *const *)b;
+    const plugin_entry *x = *(const plugin_entry *const *)a, *y = *(const plugin_entry *const *)b;
 
     return x->family != y->family ? (int)x->family - (int)y->family : strcmp(x->name, y->name);
 }
@@ -184,7 +184,7 @@ by_name(const void *a, const void *b)
 void
 p2pi_plugins_in_use(const p2pi_description *values, char *text, size_t cap)
 {
-    const member *used[MEMBERS_MAX];
+    const plugin_entry *used[MEMBERS_MAX];
     size_t count = 0;
 
     for (size_t i = 0; i < member_count; i++)

@@ -56,11 +56,11 @@ typedef struct {
     const p2p_topology *topology;
     double *x, *y, *weights;
     unsigned char *sends;
-} trial;
+} mixing_trial;
 
 /* Scale to norm 1 what is left without the mean; returns the norm it had. */
 static double
-normalise(trial *t)
+normalise(mixing_trial *t)
 {
     const size_t n = t->topology->nodes;
     double mean = 0, square = 0;
@@ -78,7 +78,7 @@ normalise(trial *t)
 
 /* One round; returns what is left of a vector of norm 1. */
 static double
-advance(trial *t, uint32_t round)
+advance(mixing_trial *t, uint32_t round)
 {
     const p2p_topology *g = t->topology;
     double own, *swap = t->x;
@@ -95,7 +95,7 @@ advance(trial *t, uint32_t round)
 }
 
 static double
-measure(trial *t)
+measure(mixing_trial *t)
 {
     product all = { 1, 0 };
     int log = ROUNDS_LOG;
@@ -119,7 +119,8 @@ static p2p_status
 in_the_long_run(const p2p_topology *self, double *factor)
 {
     const size_t n = self->nodes;
-    trial t = { self, calloc(n, sizeof *t.x), calloc(n, sizeof *t.y), calloc(n, sizeof *t.weights), calloc(n, 1) };
+    mixing_trial t = { self, calloc(n, sizeof *t.x), calloc(n, sizeof *t.y), calloc(n, sizeof *t.weights),
+                       calloc(n, 1) };
     p2p_random draw = p2p_random_open(0, 0, 0, P2P_STREAM_TOPOLOGY);
     p2p_status st = P2P_OK;
 

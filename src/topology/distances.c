@@ -17,11 +17,11 @@ typedef struct {
     uint32_t *distance; /* of the last search */
     uint32_t *queue;
     uint32_t *low, *high; /* bounds of every node's eccentricity */
-} search;
+} graph_search;
 
 /* Distances from v to all; returns the largest. The graph is connected. */
 static uint32_t
-breadth_first(search *s, uint32_t v)
+breadth_first(graph_search *s, uint32_t v)
 {
     const p2p_topology *t = s->t;
     size_t head = 0, tail = 0;
@@ -47,7 +47,7 @@ breadth_first(search *s, uint32_t v)
 
 /* Take a search from v into every node's bounds; *lower is the largest distance known to occur. */
 static void
-tighten(search *s, uint32_t v, uint32_t *lower)
+tighten(graph_search *s, uint32_t v, uint32_t *lower)
 {
     uint32_t ecc = breadth_first(s, v);
 
@@ -64,7 +64,7 @@ tighten(search *s, uint32_t v, uint32_t *lower)
 
 /* The largest upper bound; the next node to search from, by turns of largest upper or of smallest lower bound. */
 static uint32_t
-next_node(const search *s, uint32_t lower, int turn, uint32_t *upper)
+next_node(const graph_search *s, uint32_t lower, int turn, uint32_t *upper)
 {
     uint32_t best = UINT32_MAX;
 
@@ -80,7 +80,7 @@ next_node(const search *s, uint32_t lower, int turn, uint32_t *upper)
 }
 
 static void
-bound(p2p_topology *self, search *s)
+bound(p2p_topology *self, graph_search *s)
 {
     double cost = (double)self->nodes + 2.0 * (double)self->edges, spent = 0;
     uint32_t v = 0, lower = 0, upper = UINT32_MAX;
@@ -106,7 +106,7 @@ p2pi_topology_find_diameter(p2p_topology *self)
 
     if (memory == NULL)
         return p2pi_fail_memory("diameter", 4 * n * sizeof *memory);
-    bound(self, &(search){ self, memory, memory + n, memory + 2 * n, memory + 3 * n });
+    bound(self, &(graph_search){ self, memory, memory + n, memory + 2 * n, memory + 3 * n });
     free(memory);
     return P2P_OK;
 }

@@ -23,7 +23,7 @@ typedef union {
     struct sockaddr_in6 v6; /* the longest member comes first, so that { 0 } sets all bytes */
     struct sockaddr_in v4;
     struct sockaddr any;
-} address;
+} ip_address;
 
 static socklen_t
 length_of(const struct sockaddr *a)
@@ -32,7 +32,7 @@ length_of(const struct sockaddr *a)
 }
 
 static int
-is_loopback(const address *a)
+is_loopback(const ip_address *a)
 {
     return a->any.sa_family == AF_INET ? ntohl(a->v4.sin_addr.s_addr) >> 24 == 127
                                        : IN6_IS_ADDR_LOOPBACK(&a->v6.sin6_addr);
@@ -40,9 +40,9 @@ is_loopback(const address *a)
 
 /* Keep the first address, but prefer IPv4. A link-local address of IPv6 has no meaning at another machine. */
 static void
-consider(address *best, const struct sockaddr *given, int allows_loopback)
+consider(ip_address *best, const struct sockaddr *given, int allows_loopback)
 {
-    address a = { 0 };
+    ip_address a = { 0 };
 
     memcpy(&a, given, length_of(given));
     if ((is_loopback(&a) && !allows_loopback) ||
@@ -54,7 +54,7 @@ consider(address *best, const struct sockaddr *given, int allows_loopback)
 
 /* The connect of a datagram socket only selects the route, and sends nothing. */
 static int
-find_by_route(address *best, const char *host)
+find_by_route(ip_address *best, const char *host)
 {
     struct addrinfo *all;
 
@@ -62,7 +62,7 @@ find_by_route(address *best, const char *host)
         return 0;
     for (const struct addrinfo *to = all; to != NULL; to = to->ai_next) {
         const int fd = p2pi_os_socket(to->ai_family, SOCK_DGRAM);
-        address source;
+        ip_address source;
 
         if (fd < 0)
             continue;
@@ -77,14 +77,14 @@ find_by_route(address *best, const char *host)
 
 typedef struct {
     const char *wanted; /* NULL: any interface but loopback */
-    address *best;
+    ip_address *best;
     char names[200];
-} search;
+} address_search;
 
 static void
 visit(void *user, const char *interface, const struct sockaddr *given)
 {
-    search *self = user;
+    address_search *self = user;
     char word[64];
 
     if (self->wanted == NULL || strcmp(self->wanted, interface) == 0)
@@ -95,9 +95,9 @@ visit(void *user, const char *interface, const struct sockaddr *given)
 }
 
 static p2p_status
-find_address(address *best, const char *interface, const char *toward)
+find_address(ip_address *best, const char *interface, const char *toward)
 {
-    search all = { .wanted = interface, .best = best };
+    address_search all = { .wanted = interface, .best = best };
     char host[256] = "";
 
     gethostname(host, sizeof host - 1);
@@ -116,7 +116,7 @@ find_address(address *best, const char *interface, const char *toward)
 }
 
 static void
-format(const address *a, char text[P2PI_ADDRESS_TEXT])
+format(const ip_address *a, char text[P2PI_ADDRESS_TEXT])
 {
     const int is_v4 = a->any.sa_family == AF_INET;
     char plain[INET6_ADDRSTRLEN];
@@ -128,7 +128,7 @@ format(const address *a, char text[P2PI_ADDRESS_TEXT])
 p2p_status
 p2pi_own_address(char text[P2PI_ADDRESS_TEXT], const char *interface, const char *toward)
 {
-    address own = { 0 };
+    ip_address own = { 0 };
     const p2p_status st = find_address(&own, interface, toward);
 
     if (st == P2P_OK)
@@ -138,7 +138,7 @@ p2pi_own_address(char text[P2PI_ADDRESS_TEXT], const char *interface, const char
 
 /* Returns a descriptor, or -1 with errno. The node of a site uses the port again after a restart. */
 static int
-listen_at(address *own, unsigned port)
+listen_at(ip_address *own, unsigned port)
 {
     const int fd = p2pi_os_socket(own->any.sa_family, SOCK_STREAM);
     int error;
@@ -157,7 +157,7 @@ listen_at(address *own, unsigned port)
 p2p_status
 p2pi_listener_open(int *fd, char endpoint[P2PI_LISTENER_ENDPOINT], const char *interface, const char *toward)
 {
-    address own = { 0 };
+    ip_address own = { 0 };
     const p2p_status st = find_address(&own, interface, toward);
     char text[P2PI_ADDRESS_TEXT];
 
@@ -173,7 +173,7 @@ p2pi_listener_open(int *fd, char endpoint[P2PI_LISTENER_ENDPOINT], const char *i
 
 /* Returns 0 unless the text is an address, * or [IPv6]. */
 static int
-parse(address *out, char *host)
+parse(ip_address *out, char *host)
 {
     if (host[0] == '[' && host[strlen(host) - 1] == ']') {
         host[strlen(host) - 1] = '\0';
@@ -190,7 +190,7 @@ p2pi_listener_bind(int *fd, const char *endpoint, unsigned ports)
     const char *port = strrchr(endpoint, ':');
     const unsigned first = (unsigned)atoi(port + 1);
     char resolved[300];
-    address own = { 0 };
+    ip_address own = { 0 };
 
     *fd = -1;
     if (p2pi_host_to_bind(endpoint, resolved, sizeof resolved) != P2P_OK)
@@ -210,7 +210,7 @@ p2pi_listener_bind(int *fd, const char *endpoint, unsigned ports)
 unsigned
 p2pi_listener_port(int fd)
 {
-    address own = { 0 };
+    ip_address own = { 0 };
 
     getsockname(fd, &own.any, &(socklen_t){ sizeof own });
     return ntohs(own.any.sa_family == AF_INET ? own.v4.sin_port : own.v6.sin6_port);

@@ -49,7 +49,7 @@ try_reply(const uint8_t *bytes, size_t len)
 
     if (p2pi_reply_decode(&reply, bytes, len) != P2P_OK)
         return;
-    if (reply.kind == P2PI_REPLY_REFUSAL && p2pi_refusal_reason((p2pi_refusal)reply.number) == NULL)
+    if (reply.kind == P2PI_REPLY_REFUSAL && p2pi_refusal_reason((p2pi_admission)reply.number) == NULL)
         abort();
     if (reply.nodes > NODES || p2pi_cards_parse(cards, reply.nodes, reply.text) != P2P_OK ||
         (text = p2pi_cards_format(cards, reply.nodes)) == NULL)

@@ -23,7 +23,7 @@ typedef struct {
     char *rest; /* of the file */
     unsigned line, next_line;
     const char *command; /* of the following cases */
-} reader;
+} claim_reader;
 
 /* ---- entries. Each function gets the words after the keyword, of which there is at least one. */
 
@@ -71,7 +71,7 @@ add_case(claim *c, const claim_case *added)
 }
 
 static p2p_status
-read_case(const reader *r, char *words)
+read_case(const claim_reader *r, char *words)
 {
     const char *label = strsep(&words, " ");
     claim_case added = { "", r->command, words != NULL ? words : "", CLAIM_NONE, CLAIM_NONE, 0, r->line };
@@ -85,7 +85,7 @@ read_case(const reader *r, char *words)
 }
 
 static p2p_status
-read_control(const reader *r, char *words)
+read_control(const claim_reader *r, char *words)
 {
     const char *label = strsep(&words, " ");
     const size_t replaced = find_case(r->claim, label);
@@ -102,7 +102,7 @@ read_control(const reader *r, char *words)
 }
 
 static p2p_status
-read_command(reader *r, const char *words)
+read_command(claim_reader *r, const char *words)
 {
     if (strchr(words, '{') != NULL)
         return p2p_fail(P2P_EPARSE, "command with a grid: expected grids only in the entries case and control");
@@ -169,7 +169,7 @@ read_verdict(claim *c, const char *words)
 }
 
 static p2p_status
-read_expect(const reader *r, const char *words)
+read_expect(const claim_reader *r, const char *words)
 {
     claim *c = r->claim;
 
@@ -189,7 +189,7 @@ read_plot(claim *c, char *words)
 }
 
 static p2p_status
-read_entry(reader *r, char *words)
+read_entry(claim_reader *r, char *words)
 {
     const char *keyword = strsep(&words, " ");
 
@@ -229,7 +229,7 @@ read_entry(reader *r, char *words)
 
 /* Join a line and its indented continuations in place, with single blanks between the words. */
 static char *
-next_entry(reader *r)
+next_entry(claim_reader *r)
 {
     char *const entry = r->rest, *to = entry, *at = entry;
 
@@ -250,7 +250,7 @@ next_entry(reader *r)
 static p2p_status
 parse(claim *c)
 {
-    reader r = { .claim = c, .rest = c->text, .next_line = 1 };
+    claim_reader r = { .claim = c, .rest = c->text, .next_line = 1 };
 
     while (*r.rest != '\0') {
         char *entry = next_entry(&r);

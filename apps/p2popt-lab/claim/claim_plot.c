@@ -10,12 +10,12 @@ typedef struct {
     plot_series series[CLAIM_ITEMS];
     plot_point points[CLAIM_ITEMS][CONTEST_POINTS_MOST];
     char labels[CLAIM_ITEMS][128];
-} drawing;
+} claim_drawing;
 
 _Static_assert(CLAIM_TERMS <= CLAIM_ITEMS, "each term may be a series");
 
 static void
-draw_curves(drawing *d, const claim_experiment *e)
+draw_curves(claim_drawing *d, const claim_experiment *e)
 {
     const claim *c = e->claim;
 
@@ -31,7 +31,7 @@ draw_curves(drawing *d, const claim_experiment *e)
 }
 
 static void
-draw_bars(drawing *d, const claim_experiment *e)
+draw_bars(claim_drawing *d, const claim_experiment *e)
 {
     const claim *c = e->claim;
     const claim_formula *first = c->formulas;
@@ -55,7 +55,7 @@ draw_bars(drawing *d, const claim_experiment *e)
 p2p_status
 claim_plot(const claim_experiment *e, const char *folder)
 {
-    drawing d = { .chart = { .title = e->claim->name, .series = d.series } };
+    claim_drawing d = { .chart = { .title = e->claim->name, .series = d.series } };
     char path[2 * CLAIM_PATH_SIZE];
 
     if (e->claim->plot_x != NULL)

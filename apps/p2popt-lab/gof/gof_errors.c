@@ -7,10 +7,10 @@ typedef struct {
     const gof_test *settings;
     gof_users users; /* the reference, and the users of one test, all at one node */
     uint32_t *answers;
-} session;
+} error_study;
 
 static p2p_status
-make_users(session *s)
+make_users(error_study *s)
 {
     gof_users *u = &s->users;
 
@@ -26,7 +26,7 @@ make_users(session *s)
 }
 
 static p2p_status
-run_test(session *s, const gof_statistic *source, p2p_random *random, gof_verdict *verdict)
+run_test(error_study *s, const gof_statistic *source, p2p_random *random, gof_verdict *verdict)
 {
     gof_users *u = &s->users;
     gof_test test = *s->settings;
@@ -49,7 +49,7 @@ run_test(session *s, const gof_statistic *source, p2p_random *random, gof_verdic
 
 /* Count the tests that reject users from the distribution p. Each series has its own random numbers. */
 static p2p_status
-count_rejections(session *s, const double *p, uint32_t series, size_t *rejections)
+count_rejections(error_study *s, const double *p, uint32_t series, size_t *rejections)
 {
     gof_statistic source;
     p2p_status st = gof_statistic_open(&source, p, s->users.symbols, 1);
@@ -67,7 +67,7 @@ count_rejections(session *s, const double *p, uint32_t series, size_t *rejection
 }
 
 static p2p_status
-measure(gof_errors *out, session *s, const gof_users *alternative)
+measure(gof_errors *out, error_study *s, const gof_users *alternative)
 {
     const gof_experiment *e = s->experiment;
     size_t wrong, right;
@@ -87,7 +87,7 @@ measure(gof_errors *out, session *s, const gof_users *alternative)
 p2p_status
 gof_errors_measure(gof_errors *out, const gof_experiment *experiment, const gof_test *settings)
 {
-    session s = { .experiment = experiment, .settings = settings };
+    error_study s = { .experiment = experiment, .settings = settings };
     gof_users alternative = { .p = NULL };
     p2p_status st;
 

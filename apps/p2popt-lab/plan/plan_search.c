@@ -143,11 +143,11 @@ typedef struct {
     const step_network *net;
     const step_compressor *compressors;
     size_t count;
-} choice;
+} plan_choice;
 
 /* Keep a change of one layer if the step becomes shorter by more than rounding. */
 static int
-try_layer(choice *c, size_t layer, const step_compressor *compressor, int second_thread)
+try_layer(plan_choice *c, size_t layer, const step_compressor *compressor, int second_thread)
 {
     step_group *g = &c->plan->groups[layer];
     const step_group old = *g;
@@ -168,7 +168,7 @@ try_layer(choice *c, size_t layer, const step_compressor *compressor, int second
 
 /* The first layer after which the network is never idle: what ends before is hidden anyway. */
 static size_t
-last_idle(const choice *c)
+last_idle(const plan_choice *c)
 {
     double now = 0, network = 0;
     size_t first = 0;
@@ -202,7 +202,7 @@ next_by_size(const step_job *job, size_t before, size_t from)
 
 /* Move the earliest compressed layers of one size to the second thread, as many as help. */
 static void
-move_class(choice *c, double entries)
+move_class(plan_choice *c, double entries)
 {
     step_group *groups = c->plan->groups;
     size_t best = 0, moved = 0;
@@ -231,7 +231,7 @@ void
 plan_by_choice(step_plan *out, const step_job *job, const step_compressor *compressors, size_t count,
                int second_thread, const step_network *net)
 {
-    choice c = { out, job, net, compressors, count };
+    plan_choice c = { out, job, net, compressors, count };
     double size = -1;
     size_t from;
     int better;

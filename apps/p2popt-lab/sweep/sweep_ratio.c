@@ -9,7 +9,7 @@ typedef struct {
     const char *name, *key;
     p2p_shape shape;
     p2p_vec x;
-} search;
+} ratio_search;
 
 /* The option that sets the size of a message, or NULL. */
 static const p2p_option *
@@ -36,7 +36,7 @@ ratio_can_change(const char *name)
 
 /* The ratio of one message with the option at value: a count of entries, or the number itself. */
 static p2p_status
-measure(const search *s, double value, char spec[RATIO_TEXT], double *ratio)
+measure(const ratio_search *s, double value, char spec[RATIO_TEXT], double *ratio)
 {
     const p2p_env env = { .seed = 1, .scale = p2p_vec_norminf(p2p_view_of(s->x)) };
     p2p_compressor *c;
@@ -58,7 +58,7 @@ measure(const search *s, double value, char spec[RATIO_TEXT], double *ratio)
 
 /* Messages grow with the value: halve until the largest is found that keeps to the ratio. */
 static p2p_status
-halve(const search *s, double least, double most, double ratio, char spec[RATIO_TEXT], char why[RATIO_TEXT])
+halve(const ratio_search *s, double least, double most, double ratio, char spec[RATIO_TEXT], char why[RATIO_TEXT])
 {
     double got;
     p2p_status st = measure(s, least, spec, &got);
@@ -84,7 +84,7 @@ halve(const search *s, double least, double most, double ratio, char spec[RATIO_
 }
 
 static p2p_status
-make_vector(search *s)
+make_vector(ratio_search *s)
 {
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_INIT);
     double *normal = malloc(s->shape.dim * sizeof *normal);
@@ -104,7 +104,7 @@ p2p_status
 ratio_spec(const char *name, double ratio, const p2p_shape *shape, char spec[RATIO_TEXT], char why[RATIO_TEXT])
 {
     const p2p_option *o = size_option(name);
-    search s = { .name = name, .key = o->key, .shape = *shape };
+    ratio_search s = { .name = name, .key = o->key, .shape = *shape };
     p2p_status st = make_vector(&s);
 
     spec[0] = why[0] = '\0';

@@ -42,7 +42,7 @@ typedef struct {
     int compare, as_json;
     compress_source source;
     compress_setting setting;
-} arguments;
+} codec_args;
 
 static const char *
 mode_name(unsigned mode)
@@ -70,7 +70,7 @@ takes_scale(const compress_figures *f, size_t count)
 }
 
 static int
-measure(const arguments *a, p2p_view x, char **specs, size_t count)
+measure(const codec_args *a, p2p_view x, char **specs, size_t count)
 {
     const char *origin = a->source.problem != NULL ? a->source.problem : a->source.generate;
     compress_subject subject = { a->source.path != NULL ? a->source.path : origin, x };
@@ -103,7 +103,7 @@ measure(const arguments *a, p2p_view x, char **specs, size_t count)
 /* ---- frames */
 
 static p2p_status
-open_compressor(p2p_compressor **out, const arguments *a, size_t dim, p2p_dtype type)
+open_compressor(p2p_compressor **out, const codec_args *a, size_t dim, p2p_dtype type)
 {
     p2p_shape shape = { dim, type, a->setting.nodes };
 
@@ -112,7 +112,7 @@ open_compressor(p2p_compressor **out, const arguments *a, size_t dim, p2p_dtype 
 
 /* Encoders and decoders must agree on a scale that does not travel: here it is 1 unless given. */
 static p2p_env
-env_of(const arguments *a)
+env_of(const codec_args *a)
 {
     p2p_env env = a->setting.env;
 
@@ -121,7 +121,7 @@ env_of(const arguments *a)
 }
 
 static p2p_status
-write_frame(p2p_compressor *c, const arguments *a, p2p_view x)
+write_frame(p2p_compressor *c, const codec_args *a, p2p_view x)
 {
     const p2p_env env = env_of(a);
     size_t cap = p2p_compressor_bound(c) + p2p_compressor_frame_extra(c), len, frame_len;
@@ -140,7 +140,7 @@ write_frame(p2p_compressor *c, const arguments *a, p2p_view x)
 }
 
 static int
-encode(const arguments *a, p2p_view x)
+encode(const codec_args *a, p2p_view x)
 {
     p2p_compressor *c = NULL;
     p2p_status st = open_compressor(&c, a, x.dim, x.type);
@@ -152,7 +152,7 @@ encode(const arguments *a, p2p_view x)
 }
 
 static p2p_status
-write_vector(p2p_compressor *c, const arguments *a, const uint8_t *frame, size_t len, size_t dim, p2p_dtype type)
+write_vector(p2p_compressor *c, const codec_args *a, const uint8_t *frame, size_t len, size_t dim, p2p_dtype type)
 {
     const p2p_env env = env_of(a);
     p2p_array y = { malloc(dim * p2p_dtype_size(type)), dim, 1, 1, type };
@@ -171,7 +171,7 @@ write_vector(p2p_compressor *c, const arguments *a, const uint8_t *frame, size_t
 }
 
 static int
-decode(const arguments *a)
+decode(const codec_args *a)
 {
     p2p_compressor *c = NULL;
     uint8_t *frame;
@@ -288,7 +288,7 @@ take_source(compress_source *source, int opt)
 }
 
 static void
-take(arguments *a, int opt)
+take(codec_args *a, int opt)
 {
     switch (opt) {
     case OPTION_COMPRESSOR:
@@ -337,7 +337,7 @@ take(arguments *a, int opt)
 
 /* Nothing that was given may be without effect. `given` has bit i for option i of the table. */
 static void
-refuse_others(const arguments *a, unsigned given)
+refuse_others(const codec_args *a, unsigned given)
 {
     for (size_t i = 0; options[i].name != NULL; i++)
         if ((given >> i & 1) != 0 && (modes_of(options[i].code) & a->mode) == 0) {
@@ -358,7 +358,7 @@ given_option(unsigned given, int opt)
 
 /* What must go together, or must not. */
 static int
-check_arguments(const arguments *a, unsigned given, int operands)
+check_arguments(const codec_args *a, unsigned given, int operands)
 {
     if (a->encode != NULL && a->decode != NULL)
         return command_usage_error(&compress_command, "--encode, --decode: expected one of them");
@@ -380,8 +380,8 @@ check_arguments(const arguments *a, unsigned given, int operands)
 static int
 run(int argc, char **argv)
 {
-    arguments a = { .source = { .generate = "gauss", .nodes = 1, .dim = 100000, .seed = 1, .type = -1 },
-                    .setting = { .draws = 100, .seconds = 0.2, .env = { .seed = 1 }, .nodes = 1 } };
+    codec_args a = { .source = { .generate = "gauss", .nodes = 1, .dim = 100000, .seed = 1, .type = -1 },
+                     .setting = { .draws = 100, .seconds = 0.2, .env = { .seed = 1 }, .nodes = 1 } };
     p2p_array vector;
     int opt, status;
     unsigned given = 0;

@@ -13,18 +13,18 @@ typedef struct {
     p2p_swarm *swarm;
     p2p_identity identity;
     size_t rank; /* of the identity; 0 without security */
-} member;
+} own_node;
 
 static p2p_status
 on_stop(void *user)
 {
-    const member *self = user;
+    const own_node *self = user;
 
     return p2p_swarm_stop(self->swarm, &self->identity, p2p_swarm_endpoint(self->swarm, self->rank), STOP_SECONDS);
 }
 
 static p2p_status
-read_identity(member *self, const char *certificate)
+read_identity(own_node *self, const char *certificate)
 {
     const p2p_status st = certificate_read(certificate, &self->identity);
 
@@ -40,7 +40,7 @@ read_identity(member *self, const char *certificate)
 }
 
 static p2p_status
-find_identity(member *self, const char *description)
+find_identity(own_node *self, const char *description)
 {
     const char *slash = strrchr(description, '/');
     char path[4200];
@@ -57,7 +57,7 @@ find_identity(member *self, const char *description)
 }
 
 static p2p_status
-serve(member *self, web_page *page)
+serve(own_node *self, web_page *page)
 {
     const dashboard_subject subject = { .command = "status", .swarm = self->swarm, .rank = self->rank };
     swarm_poll *poll = NULL;
@@ -76,7 +76,7 @@ serve(member *self, web_page *page)
 }
 
 static p2p_status
-take_identity(member *self, const char *description, const char *certificate)
+take_identity(own_node *self, const char *description, const char *certificate)
 {
     const char *security = p2p_swarm_get(self->swarm, "security");
 
@@ -91,7 +91,7 @@ take_identity(member *self, const char *description, const char *certificate)
 p2p_status
 status_page_serve(web_page *page, const char *description, const char *certificate)
 {
-    member self = { 0 };
+    own_node self = { 0 };
     p2p_status st = p2p_swarm_read(&self.swarm, description);
 
     if (st == P2P_OK)

@@ -73,7 +73,7 @@ typedef struct {
     uint64_t seed;
     p2p_solver_config limits;
     int json, check;
-} request;
+} solve_request;
 
 /* A problem per node, on its shard, and what is found. */
 typedef struct {
@@ -89,7 +89,7 @@ typedef struct {
 } solution;
 
 static void
-check_request(const request *r)
+check_request(const solve_request *r)
 {
     if (r->shard != NULL && r->data == NULL)
         exit(command_usage_error(&solve_command, "--shard %s: needs --data", r->shard));
@@ -99,11 +99,11 @@ check_request(const request *r)
         exit(command_usage_error(&solve_command, "--problem is missing"));
 }
 
-static request
+static solve_request
 read_request(int argc, char **argv)
 {
     static short_form table;
-    request r = { .table = &table, .seed = 1 };
+    solve_request r = { .table = &table, .seed = 1 };
     int opt;
 
     while ((opt = command_next_option(&solve_command, argc, argv)) != -1)
@@ -156,7 +156,7 @@ read_request(int argc, char **argv)
 /* ---- problems */
 
 static p2p_status
-open_parts(solution *s, const request *r)
+open_parts(solution *s, const solve_request *r)
 {
     p2p_status st;
 
@@ -230,7 +230,7 @@ ends_with(const char *text, const char *ending)
 }
 
 static model_output
-model_of(const solution *s, const request *r)
+model_of(const solution *s, const solve_request *r)
 {
     const p2p_training training = { .problem = r->problem,
                                     .data = r->data,
@@ -243,7 +243,7 @@ model_of(const solution *s, const request *r)
 }
 
 static p2p_status
-write_results(const solution *s, const request *r)
+write_results(const solution *s, const solve_request *r)
 {
     const model_output model = model_of(s, r);
     struct stat about;
@@ -276,7 +276,7 @@ solution_norm(const solution *s)
 }
 
 static void
-print_json(const solution *s, const request *r)
+print_json(const solution *s, const solve_request *r)
 {
     json_t *object = json_pack("{s:s, s:o*, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", "problem",
                                p2p_problem_spec(s->parts[0]), "data", r->data != NULL ? json_text(r->data) : NULL,
@@ -297,7 +297,7 @@ print_json(const solution *s, const request *r)
 }
 
 static void
-print_text(const solution *s, const request *r, int written)
+print_text(const solution *s, const solve_request *r, int written)
 {
     const model_output model = model_of(s, r);
 
@@ -329,7 +329,7 @@ print_text(const solution *s, const request *r, int written)
 }
 
 static p2p_status
-solve(solution *s, const request *r)
+solve(solution *s, const solve_request *r)
 {
     const double start = command_clock();
     p2p_status st, written = P2P_OK;
@@ -357,7 +357,7 @@ solve(solution *s, const request *r)
 
 /* The worst over the nodes, at a random point of size one. */
 static p2p_status
-check_gradient(solution *s, const request *r)
+check_gradient(solution *s, const solve_request *r)
 {
     const double step = 1e-6, allowed = 1e-6;
     p2p_random random = p2p_random_open(r->seed, 0, 0, P2P_STREAM_INIT);
@@ -387,7 +387,7 @@ check_gradient(solution *s, const request *r)
 static int
 run(int argc, char **argv)
 {
-    const request r = read_request(argc, argv);
+    const solve_request r = read_request(argc, argv);
     solution s = { .found.size = sizeof s.found };
     p2p_status st = open_parts(&s, &r);
     int code;

@@ -10,7 +10,7 @@ typedef struct {
     method_choice inputs;
     tune_choice automatic;  /* of --method auto */
     const char *compressor; /* for a method of the user; NULL: that of the candidate */
-} listing;
+} tune_listing;
 
 /* Averages and neural networks have automatic step sizes without L. */
 static int
@@ -21,7 +21,7 @@ needs_step(const tune_goal *goal)
 
 /* The compressors of the user replace the given one. */
 static void
-visit_compressors(const listing *self, tune_choice choice)
+visit_compressors(const tune_listing *self, tune_choice choice)
 {
     const named_specs *named = &self->request->compressors;
 
@@ -38,7 +38,7 @@ visit_compressors(const listing *self, tune_choice choice)
 static void
 on_candidate(void *user, const char *method, const char *compressor, const char *topology)
 {
-    const listing *self = user;
+    const tune_listing *self = user;
     const tune_choice choice = { text_from(method),
                                  text_from(self->compressor != NULL ? self->compressor : compressor),
                                  *topology != '\0' ? text_from(topology) : self->automatic.topology,
@@ -48,13 +48,13 @@ on_candidate(void *user, const char *method, const char *compressor, const char 
 }
 
 static p2p_status
-visit_method(listing *self, const char *method)
+visit_method(tune_listing *self, const char *method)
 {
     return p2p_swarm_candidates(self->request->swarm, &self->inputs.rules, method, on_candidate, self);
 }
 
 static p2p_status
-visit_named(listing *self)
+visit_named(tune_listing *self)
 {
     static const char *const compressors[] = { "", "identity", "qinf:bits=4", "topk:k=10%", "sign" };
     const named_specs *named = &self->request->methods;
@@ -69,7 +69,7 @@ visit_named(listing *self)
 }
 
 static p2p_status
-ask_rules(listing *self)
+ask_rules(tune_listing *self)
 {
     p2p_swarm *swarm;
     p2p_status st = tune_choice_swarm(&self->automatic, self->request->swarm, &swarm);
@@ -87,7 +87,7 @@ ask_rules(listing *self)
 p2p_status
 tune_candidates(const tune_request *request, const tune_goal *goal, candidate_fn *visit, void *user)
 {
-    listing self = { request, goal, visit, user, .inputs.rules.transport = request->transport };
+    tune_listing self = { request, goal, visit, user, .inputs.rules.transport = request->transport };
     const p2p_status st = ask_rules(&self);
 
     if (st != P2P_OK)

@@ -17,14 +17,14 @@ typedef struct {
     size_t k;
     double *a, *b, *s, *d; /* s, d: scratch of the same length */
     double scale;          /* its largest entry */
-} tridiagonal;
+} lanczos_matrix;
 
 /* Ends of the spectrum: the low end is the high end of -T. */
 enum { LOW = -1, HIGH = 1 };
 
 /* Whether every eigenvalue of end * T lies below x: all pivots of x I - end * T are positive. */
 static int
-all_below(const tridiagonal *t, int end, double x)
+all_below(const lanczos_matrix *t, int end, double x)
 {
     double pivot = x - end * t->a[0];
 
@@ -35,7 +35,7 @@ all_below(const tridiagonal *t, int end, double x)
 
 /* Largest eigenvalue of end * T by bisection between Gershgorin's bounds, to the last bit or two. */
 static double
-largest_of(const tridiagonal *t, int end)
+largest_of(const lanczos_matrix *t, int end)
 {
     double low = end * t->a[0], high = end * t->a[0], middle;
 
@@ -60,7 +60,7 @@ largest_of(const tridiagonal *t, int end)
  * find. The shift lies above the spectrum of end * T, so that elimination needs no pivoting.
  */
 static double
-residual_of(const tridiagonal *t, int end, double theta)
+residual_of(const lanczos_matrix *t, int end, double theta)
 {
     const double shift = theta + 4 * DBL_EPSILON * fmax(fabs(theta), t->scale) + DBL_MIN;
     const double least = DBL_EPSILON * DBL_EPSILON * t->scale + DBL_MIN;
@@ -89,7 +89,7 @@ residual_of(const tridiagonal *t, int end, double theta)
 
 /* Update the Ritz value of one end. Returns 1 if it is accurate enough, or not wanted. */
 static int
-settled(const tridiagonal *t, int end, double relative, p2pi_ritz *ritz)
+settled(const lanczos_matrix *t, int end, double relative, p2pi_ritz *ritz)
 {
     double theta;
 
@@ -145,7 +145,7 @@ divide(size_t n, double *y, double c)
 
 /* One iteration: w = A v - b before, a = <w, v>, b = |w - a v|, and the next v is (w - a v) / b. */
 static void
-step(size_t n, p2pi_apply *apply, void *user, tridiagonal *t, double **before, double **v, double **w)
+step(size_t n, p2pi_apply *apply, void *user, lanczos_matrix *t, double **before, double **v, double **w)
 {
     double a, b, *spare = *before;
 
@@ -173,7 +173,7 @@ p2pi_lanczos(size_t n, p2pi_apply *apply, void *user, size_t most, double relati
 {
     double *memory, *before, *v, *w;
     size_t check = 1, bytes;
-    tridiagonal t = { .k = 0 };
+    lanczos_matrix t = { .k = 0 };
 
     if (__builtin_mul_overflow(sizeof *memory, 3 * n + 4 * most, &bytes) || (memory = malloc(bytes)) == NULL)
         return p2pi_fail_memory("eigenvalue", n);

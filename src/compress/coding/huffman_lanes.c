@@ -23,7 +23,7 @@ typedef struct {
     const p2pi_huffman_decoder *single;
     const uint8_t *bytes;
     uint64_t group[1 << BITS]; /* bytes from the lowest on: bits of the complete codes, their symbols, their number */
-} source;
+} lane_source;
 
 typedef struct {
     uint64_t at; /* bit */
@@ -53,7 +53,7 @@ fill_with_code(uint64_t *group, unsigned w, unsigned entry, const uint64_t *shor
 
 /* s->group begins as zeros, which stand for a code that is too long. */
 P2PI_CLONES static void
-huffman_fill_groups(source *s)
+huffman_fill_groups(lane_source *s)
 {
     const uint16_t *table = s->single->table;
     uint64_t shorter[1 << BITS] = { 0 };
@@ -70,7 +70,7 @@ huffman_fill_groups(source *s)
 }
 
 INLINE uint64_t
-peek(const source *s, uint64_t at)
+peek(const lane_source *s, uint64_t at)
 {
     uint64_t word;
 
@@ -79,7 +79,7 @@ peek(const source *s, uint64_t at)
 }
 
 INLINE lane
-read_one(const source *s, lane l)
+read_one(const lane_source *s, lane l)
 {
     const unsigned entry = s->single->table[peek(s, l.at) & ((1u << s->single->longest) - 1)];
 
@@ -89,7 +89,7 @@ read_one(const source *s, lane l)
 
 /* This rare case must not take registers from the lanes. */
 __attribute__((noinline, cold)) static lane
-read_long(const source *s, lane l)
+read_long(const lane_source *s, lane l)
 {
     return read_one(s, l);
 }
@@ -99,7 +99,7 @@ read_long(const source *s, lane l)
  * looks of its lane, and is read by itself.
  */
 INLINE void
-read_words(const source *s, lane *l, int count)
+read_words(const lane_source *s, lane *l, int count)
 {
     uint64_t word[LANES];
 
@@ -123,7 +123,7 @@ read_words(const source *s, lane *l, int count)
 
 /* Each lane reads at least its section. */
 P2PI_CLONES static void
-huffman_read_sections(const source *s, uint64_t section, lane lanes[LANES])
+huffman_read_sections(const lane_source *s, uint64_t section, lane lanes[LANES])
 {
     lane l[LANES] = { lanes[0], lanes[1], lanes[2], lanes[3] }; /* in registers */
     const uint64_t end[LANES] = { l[1].at, l[2].at, l[3].at, l[3].at + section };
@@ -143,7 +143,7 @@ huffman_read_sections(const source *s, uint64_t section, lane lanes[LANES])
 
 /* Continue the true lane until it meets a guessed one, which went from `guess` to `end`, and append the rest of that. */
 static lane
-append(const source *s, lane truth, lane guess, lane end)
+append(const lane_source *s, lane truth, lane guess, lane end)
 {
     while (truth.at != guess.at && truth.at < end.at)
         if (truth.at < guess.at)
@@ -157,7 +157,7 @@ append(const source *s, lane truth, lane guess, lane end)
 }
 
 static lane
-read_block(const source *s, lane first, uint64_t section)
+read_block(const lane_source *s, lane first, uint64_t section)
 {
     uint8_t guessed[LANES - 1][SECTION + MARGIN];
     lane start[LANES] = { first }, end[LANES];
@@ -175,7 +175,7 @@ read_block(const source *s, lane first, uint64_t section)
 static size_t
 read_blocks(const p2pi_huffman_decoder *d, p2pi_bit_reader *r, size_t n, uint8_t *symbol)
 {
-    source s = { .single = d, .bytes = r->bytes };
+    lane_source s = { .single = d, .bytes = r->bytes };
     lane l = { r->at, symbol };
 
     huffman_fill_groups(&s);

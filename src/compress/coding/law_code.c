@@ -13,10 +13,10 @@ enum { PARAMETERS = 2, CHECK = 4 };
 typedef struct {
     unsigned alphabet;
     uint32_t centre; /* as in p2pi_value_code */
-} layout;
+} code_layout;
 
 static unsigned
-distance_of(layout l, uint32_t symbol)
+distance_of(code_layout l, uint32_t symbol)
 {
     if (l.centre == 0)
         return (symbol + 1) / 2;
@@ -25,7 +25,7 @@ distance_of(layout l, uint32_t symbol)
 
 /* Codes in ascending order take the places 0 .. alphabet - 1. */
 static unsigned
-place_of(layout l, uint32_t symbol)
+place_of(code_layout l, uint32_t symbol)
 {
     if (l.centre > 0)
         return symbol;
@@ -35,7 +35,7 @@ place_of(layout l, uint32_t symbol)
 /* ---- choosing */
 
 static p2pi_gennorm_wire
-fit(const p2pi_symbol_counts *c, layout l, p2pi_code code)
+fit(const p2pi_symbol_counts *c, code_layout l, p2pi_code code)
 {
     double mean = 0, mean_square = 0;
     p2pi_gennorm law;
@@ -60,7 +60,7 @@ fit(const p2pi_symbol_counts *c, layout l, p2pi_code code)
 
 /* Code lengths by symbol. Ties between equal counts go by the code, as papers number them. */
 static void
-lengths_of(p2pi_gennorm_wire wire, layout l, uint8_t *length)
+lengths_of(p2pi_gennorm_wire wire, code_layout l, uint8_t *length)
 {
     uint32_t count[2 * P2PI_ALPHABET];
     uint8_t by_place[P2PI_ALPHABET];
@@ -74,7 +74,7 @@ lengths_of(p2pi_gennorm_wire wire, layout l, uint8_t *length)
 }
 
 static uint64_t
-size_with(p2pi_value_code *out, const p2pi_symbol_counts *c, layout l, p2pi_code code)
+size_with(p2pi_value_code *out, const p2pi_symbol_counts *c, code_layout l, p2pi_code code)
 {
     uint64_t bits = 8 * (PARAMETERS + CHECK + p2pi_varint_bytes(l.alphabet) + p2pi_varint_bytes(l.centre));
 
@@ -97,17 +97,17 @@ median_of(const p2pi_symbol_counts *c)
     return s;
 }
 
-static layout
+static code_layout
 zigzag_of(const p2pi_symbol_counts *c)
 {
-    return (layout){ (c->largest + 1) / 2 * 2 + 1, 0 };
+    return (code_layout){ (c->largest + 1) / 2 * 2 + 1, 0 };
 }
 
 /* Codes that are not zigzag have their zero about the middle symbol. */
-static layout
+static code_layout
 plain_of(const p2pi_symbol_counts *c)
 {
-    return (layout){ c->largest + 1, median_of(c) + 1 };
+    return (code_layout){ c->largest + 1, median_of(c) + 1 };
 }
 
 uint64_t
@@ -135,7 +135,7 @@ check_of(const uint8_t *length, unsigned alphabet)
 uint8_t *
 p2pi_law_write(uint8_t *at, const p2pi_symbol_counts *c, const uint32_t *symbol, const p2pi_value_code *code)
 {
-    const layout l = code->centre > 0 ? plain_of(c) : zigzag_of(c);
+    const code_layout l = code->centre > 0 ? plain_of(c) : zigzag_of(c);
     p2pi_huffman_encoder e;
     p2pi_bit_writer bits;
     p2pi_writer w;
@@ -160,7 +160,7 @@ refuse(const char *what)
 
 /* The law and its layout, *at behind them. */
 static int
-read_law(const uint8_t **at, const uint8_t *end, p2pi_gennorm_wire *wire, layout *l)
+read_law(const uint8_t **at, const uint8_t *end, p2pi_gennorm_wire *wire, code_layout *l)
 {
     uint64_t alphabet, centre;
 
@@ -171,7 +171,7 @@ read_law(const uint8_t **at, const uint8_t *end, p2pi_gennorm_wire *wire, layout
     if (!p2pi_varint_read(at, end, P2PI_ALPHABET, &alphabet) || !p2pi_varint_read(at, end, alphabet, &centre) ||
         alphabet == 0 || (centre == 0 && alphabet % 2 == 0))
         return 0;
-    *l = (layout){ (unsigned)alphabet, (uint32_t)centre };
+    *l = (code_layout){ (unsigned)alphabet, (uint32_t)centre };
     return 1;
 }
 
@@ -183,7 +183,7 @@ p2pi_law_read(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *symbol
     p2pi_huffman_decoder d;
     p2pi_bit_reader r;
     p2pi_reader check;
-    layout l;
+    code_layout l;
 
     if (!read_law(at, end, &wire, &l))
         return refuse("the parameters of a law are missing or out of range");

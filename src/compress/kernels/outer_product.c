@@ -14,7 +14,7 @@ enum { STRIP = 64 };
 #include "compress/kernels/outer_product.inc"
 
 void
-p2pi_outer_product(const p2pi_factors *f, const p2pi_target *t)
+p2pi_outer_product(const p2pi_factor_pair *f, const p2pi_target *t)
 {
     if (t->y.type == P2P_F32)
         outer_product_f32(f, t);

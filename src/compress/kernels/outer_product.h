@@ -8,9 +8,9 @@
 typedef struct {
     size_t rows, cols, rank;
     const void *p, *q;
-} p2pi_factors;
+} p2pi_factor_pair;
 
 /** Give the first t->y.dim entries of P Q', row by row, to the target. */
-void p2pi_outer_product(const p2pi_factors *f, const p2pi_target *t);
+void p2pi_outer_product(const p2pi_factor_pair *f, const p2pi_target *t);
 
 #endif

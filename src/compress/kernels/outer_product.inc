@@ -2,7 +2,7 @@
 
 /* n <= STRIP entries of a row. Their sums stay in registers. */
 __attribute__((always_inline)) static inline void
-FN(strip)(const p2pi_factors *f, const REAL *p, const REAL *q, size_t n, const p2pi_target *t, REAL *y)
+FN(strip)(const p2pi_factor_pair *f, const REAL *p, const REAL *q, size_t n, const p2pi_target *t, REAL *y)
 {
     const REAL a = (REAL)t->a, factor = (REAL)t->factor;
     REAL sum[STRIP];
@@ -21,7 +21,7 @@ FN(strip)(const p2pi_factors *f, const REAL *p, const REAL *q, size_t n, const p
 }
 
 P2PI_CLONES static void
-FN(product)(const p2pi_factors *f, const p2pi_target *t)
+FN(product)(const p2pi_factor_pair *f, const p2pi_target *t)
 {
     const REAL *p = f->p, *q = f->q;
     REAL *y = t->y.data;

@@ -34,7 +34,7 @@
 
 /* Whether a part has entries that are neither 0 nor normal numbers. */
 static int
-add_part(p2pi_survey *self, p2p_view x)
+add_part(p2pi_norm_survey *self, p2p_view x)
 {
     switch (self->norm) {
     case P2PI_NORM_1:
@@ -52,25 +52,25 @@ add_part(p2pi_survey *self, p2p_view x)
 }
 
 int
-p2pi_survey_add(p2pi_survey *self, p2p_view part)
+p2pi_norm_survey_add(p2pi_norm_survey *self, p2p_view part)
 {
     if (add_part(self, part))
         self->found |= p2pi_scan(part);
     return self->found;
 }
 
-p2pi_survey
-p2pi_survey_of(p2p_view x, p2pi_norm norm)
+p2pi_norm_survey
+p2pi_norm_survey_of(p2p_view x, p2pi_norm norm)
 {
-    p2pi_survey s = { norm, 0, { 0 } };
+    p2pi_norm_survey s = { norm, 0, { 0 } };
 
     for (size_t at = 0; at < x.dim; at += P2PI_CHUNK)
-        p2pi_survey_add(&s, p2pi_part_of(x, at, x.dim - at < P2PI_CHUNK ? x.dim - at : P2PI_CHUNK));
+        p2pi_norm_survey_add(&s, p2pi_part_of(x, at, x.dim - at < P2PI_CHUNK ? x.dim - at : P2PI_CHUNK));
     return s;
 }
 
 double
-p2pi_survey_norm(p2pi_survey *self, p2p_view x)
+p2pi_norm_survey_result(p2pi_norm_survey *self, p2p_view x)
 {
     double sum;
 

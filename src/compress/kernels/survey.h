@@ -14,15 +14,15 @@ typedef struct {
     p2pi_norm norm;
     int found;      /* p2pi_scan of all parts */
     double sum[16]; /* canonical accumulators; the largest magnitude is in the first */
-} p2pi_survey;
+} p2pi_norm_survey;
 
 /** Add the next part: a multiple of 16 entries, unless it is the last. Returns what is found so far. */
-int p2pi_survey_add(p2pi_survey *self, p2p_view part);
+int p2pi_norm_survey_add(p2pi_norm_survey *self, p2p_view part);
 
 /** Survey a whole vector. */
-p2pi_survey p2pi_survey_of(p2p_view x, p2pi_norm norm);
+p2pi_norm_survey p2pi_norm_survey_of(p2p_view x, p2pi_norm norm);
 
 /** The norm of x, of which this is the survey; as p2p_vec_norm1 and its like. */
-double p2pi_survey_norm(p2pi_survey *self, p2p_view x);
+double p2pi_norm_survey_result(p2pi_norm_survey *self, p2p_view x);
 
 #endif

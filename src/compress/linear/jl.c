@@ -29,7 +29,7 @@ typedef struct {
     double *row; /* N, or a row of A that is d long */
     uint32_t *kept;
     p2pi_subset subset;
-} transform;
+} jl_work;
 
 /* ---- rademacher */
 
@@ -44,7 +44,7 @@ next_signs(p2p_random *r, size_t d, double *row)
 static void
 rademacher_project(p2pi_projection *self, const p2p_env *env, const double *x, double *out)
 {
-    const transform *w = (const transform *)self;
+    const jl_work *w = (const jl_work *)self;
     p2p_random r = p2pi_draw_shared(env, self->comp);
     size_t d = self->shape.dim, m = self->frame.count;
 
@@ -58,7 +58,7 @@ rademacher_project(p2pi_projection *self, const p2p_env *env, const double *x, d
 static void
 rademacher_restore(p2pi_projection *self, const p2p_env *env, const double *in, double *y)
 {
-    const transform *w = (const transform *)self;
+    const jl_work *w = (const jl_work *)self;
     p2p_random r = p2pi_draw_shared(env, self->comp);
     size_t d = self->shape.dim, m = self->frame.count;
 
@@ -77,7 +77,7 @@ rademacher_restore(p2pi_projection *self, const p2p_env *env, const double *in, 
 static void
 draw_kept(p2pi_projection *self, const p2p_env *env)
 {
-    transform *w = (transform *)self;
+    jl_work *w = (jl_work *)self;
     p2p_random r = p2pi_draw_shared(env, self->comp + SUBSET);
 
     p2pi_subset_draw(&w->subset, &r, self->frame.count, w->kept);
@@ -86,7 +86,7 @@ draw_kept(p2pi_projection *self, const p2p_env *env)
 static void
 srht_project(p2pi_projection *self, const p2p_env *env, const double *x, double *out)
 {
-    transform *w = (transform *)self;
+    jl_work *w = (jl_work *)self;
     p2p_random signs = p2pi_draw_shared(env, self->comp);
     size_t d = self->shape.dim, n = p2pi_power_of_two(d), m = self->frame.count;
     double factor = 1 / sqrt((double)n);
@@ -103,7 +103,7 @@ srht_project(p2pi_projection *self, const p2p_env *env, const double *x, double 
 static void
 srht_restore(p2pi_projection *self, const p2p_env *env, const double *in, double *y)
 {
-    transform *w = (transform *)self;
+    jl_work *w = (jl_work *)self;
     p2p_random signs = p2pi_draw_shared(env, self->comp);
     size_t d = self->shape.dim, n = p2pi_power_of_two(d);
 
@@ -129,7 +129,7 @@ jl_open(p2pi_codec *c, p2pi_arena *arena)
     const jl_param *o = c->part[0].param;
     size_t d = c->shape.dim, n = p2pi_power_of_two(d), m = (size_t)o->m;
     p2pi_projection *self = c->work;
-    transform *w = c->work;
+    jl_work *w = c->work;
 
     m = m < d ? m : d;
     self->vt = &transforms[o->kind];
@@ -157,5 +157,5 @@ const p2pi_compressor_vt p2pi_compressor_jl = {
     .family = 51,
     .scheme = &p2pi_projection_scheme,
     .open = jl_open,
-    .work = sizeof(transform),
+    .work = sizeof(jl_work),
 };

@@ -42,9 +42,9 @@ p2pi_low_rank_times(const p2pi_low_rank *self, int transposed, const double *fac
 void
 p2pi_low_rank_give(const p2pi_low_rank *self, const double *p, const double *q, const p2pi_target *t)
 {
-    const p2pi_factors f = { self->rows, self->cols, self->rank,
-                             converted(self, p, self->rows * self->rank, self->typed[0]).data,
-                             converted(self, q, self->cols * self->rank, self->typed[1]).data };
+    const p2pi_factor_pair f = { self->rows, self->cols, self->rank,
+                                 converted(self, p, self->rows * self->rank, self->typed[0]).data,
+                                 converted(self, q, self->cols * self->rank, self->typed[1]).data };
 
     p2pi_outer_product(&f, t);
 }

@@ -89,8 +89,8 @@ uint8_t *p2pi_pipeline_write_head(const p2pi_pipeline_work *p, const p2pi_pipeli
  */
 void p2pi_pipeline_write_symbols(const p2pi_pipeline_work *p, p2pi_pipeline_content *m, size_t dim, uint8_t *buf,
                                  size_t *len, p2pi_echo *echo);
-int p2pi_pipeline_write_fields(const p2pi_pipeline_work *p, p2pi_pipeline_content *m, size_t dim, p2pi_survey *survey,
-                               uint8_t *buf, size_t *len);
+int p2pi_pipeline_write_fields(const p2pi_pipeline_work *p, p2pi_pipeline_content *m, size_t dim,
+                               p2pi_norm_survey *survey, uint8_t *buf, size_t *len);
 
 /** Whether counts of dense symbols show that their sparse form is not shorter; else *sparse, *code are the latter's.
  */

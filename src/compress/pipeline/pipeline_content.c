@@ -25,13 +25,13 @@ p2pi_pipeline_begin(p2pi_pipeline_work *p, const p2p_env *env)
 static int
 survey_values(p2pi_quantiser *q, p2p_view y)
 {
-    p2pi_survey survey;
+    p2pi_norm_survey survey;
 
     if (q->vt->survey != NULL)
         return q->vt->survey(q, y);
-    survey = p2pi_survey_of(y, q->norm);
+    survey = p2pi_norm_survey_of(y, q->norm);
     if (!(survey.found & P2PI_SCAN_NONFINITE))
-        q->norm_found = p2pi_survey_norm(&survey, y);
+        q->norm_found = p2pi_norm_survey_result(&survey, y);
     return survey.found;
 }
 
@@ -40,7 +40,7 @@ clean(const p2pi_pipeline_work *p, p2p_view *x)
 {
     const p2p_vec copy = { p->clean, x->dim, x->type };
     const int all = p->s == NULL;
-    int found = all ? survey_values(p->q, *x) : p2pi_survey_of(*x, P2PI_NORM_NONE).found;
+    int found = all ? survey_values(p->q, *x) : p2pi_norm_survey_of(*x, P2PI_NORM_NONE).found;
 
     if (found & P2PI_SCAN_NONFINITE)
         return p2pi_clean_input(*x, copy); /* fails and names the entry */

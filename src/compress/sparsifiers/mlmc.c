@@ -39,14 +39,14 @@ typedef struct {
     size_t size, count; /* entries of a block, blocks */
     ranked *rank, *spare;
     double *weight; /* a block each */
-} blocks;
+} ranked_blocks;
 
 static p2p_status
 blocks_open(p2pi_sparsifier *self)
 {
     const blocks_param *o = self->param;
     const size_t d = self->shape.dim;
-    blocks *w = self->work;
+    ranked_blocks *w = self->work;
     double k;
 
     w->size = p2p_count_of(o->k, d);
@@ -80,7 +80,7 @@ digit_of(const ranked *r, unsigned shift)
 
 /* One pass of a radix sort. It is stable, so equal magnitudes stay in the order of their indices. */
 static void
-sort_by_digit(blocks *w, size_t d, unsigned shift)
+sort_by_digit(ranked_blocks *w, size_t d, unsigned shift)
 {
     ranked *from = w->rank, *to = w->spare;
     uint32_t next[DIGITS + 1] = { 0 };
@@ -96,14 +96,14 @@ sort_by_digit(blocks *w, size_t d, unsigned shift)
 }
 
 static size_t
-entries_of(const blocks *w, size_t d, size_t block)
+entries_of(const ranked_blocks *w, size_t d, size_t block)
 {
     return block + 1 < w->count ? w->size : d - block * w->size;
 }
 
 /* Weights of the blocks, and their sum; norms in units of the largest entry. */
 static double
-weigh(blocks *w, size_t d, int adaptive)
+weigh(ranked_blocks *w, size_t d, int adaptive)
 {
     const double largest = w->rank[0].magnitude;
     double sum = 0;
@@ -124,7 +124,7 @@ weigh(blocks *w, size_t d, int adaptive)
 
 /* The first block at which the probabilities exceed u; the last with any, should rounding leave none. */
 static size_t
-draw_block(const blocks *w, double sum, double u)
+draw_block(const ranked_blocks *w, double sum, double u)
 {
     double reached = 0;
     size_t last = 0;
@@ -142,7 +142,7 @@ static size_t
 blocks_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 {
     const blocks_param *o = self->param;
-    blocks *w = self->work;
+    ranked_blocks *w = self->work;
     p2p_random r = p2pi_draw(self->env, self->comp);
     double u, sum;
     size_t block, n;
@@ -179,7 +179,7 @@ const p2pi_compressor_vt p2pi_compressor_mlmc_topk = {
                blocks_options, sizeof(blocks_param) },
     .family = 70,
     .sparsifier = &blocks_vt,
-    .work = sizeof(blocks),
+    .work = sizeof(ranked_blocks),
 };
 
 /* ---- mlmc-bits */

@@ -25,7 +25,7 @@ typedef struct {
     p2p_vec next_r, next_v;
     p2p_vec sent;
     int top; /* T */
-} variance;
+} vgc_work;
 
 /* The exponent of the power of two nearest to v, at most top. */
 static int
@@ -42,7 +42,7 @@ nearest_exponent(double v, int top)
 
 /* Candidates, in place, and their largest exponent. */
 static size_t
-candidates(variance *w, p2p_view r, uint32_t *index)
+candidates(vgc_work *w, p2p_view r, uint32_t *index)
 {
     size_t k = 0;
     int e;
@@ -64,7 +64,7 @@ candidates(variance *w, p2p_view r, uint32_t *index)
 static size_t
 certain_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 {
-    variance *w = (variance *)self->param;
+    vgc_work *w = (vgc_work *)self->param;
     size_t n = candidates(w, x, index), k = 0;
 
     for (size_t j = 0; j < n; j++)
@@ -85,7 +85,7 @@ powers_open(p2pi_quantiser *self)
 static void
 powers_measure(p2pi_quantiser *self, p2p_view y)
 {
-    const variance *w = self->param;
+    const vgc_work *w = self->param;
 
     (void)y;
     self->param_value[0] = (uint32_t)(w->top + ORIGIN);
@@ -139,7 +139,7 @@ static const p2pi_compressor_vt powers = { .entry = { .name = "vgc" }, .quantise
 static p2p_status
 vgc_open(p2pi_codec *c, p2pi_arena *arena)
 {
-    variance *w = c->work;
+    vgc_work *w = c->work;
     p2p_status st;
 
     w->o = c->part[0].param;
@@ -154,7 +154,7 @@ vgc_open(p2pi_codec *c, p2pi_arena *arena)
 }
 
 static void
-move_on(variance *w)
+move_on(vgc_work *w)
 {
     for (size_t i = 0; i < w->r.dim; i++) {
         double sent = p2p_vec_get(p2p_view_of(w->sent), i), r = p2p_vec_get(p2p_view_of(w->next_r), i);
@@ -170,7 +170,7 @@ move_on(variance *w)
 static p2p_status
 vgc_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
 {
-    variance *w = c->work;
+    vgc_work *w = c->work;
     p2pi_target sent = { w->sent, 0, 1, 1, 1 };
     p2p_status st;
 
@@ -204,5 +204,5 @@ const p2pi_compressor_vt p2pi_compressor_vgc = {
     .family = 14,
     .scheme = &vgc_scheme,
     .open = vgc_open,
-    .work = sizeof(variance),
+    .work = sizeof(vgc_work),
 };

@@ -22,7 +22,7 @@ typedef struct {
     unsigned char *has_words; /* by column, in the sample */
     size_t rows, counted;     /* of the sample; counted: its first cell is start + the index of the row */
     double start;
-} chooser;
+} role_finder;
 
 p2pi_title
 p2pi_column_title(const p2pi_grid *grid, size_t column)
@@ -47,7 +47,7 @@ find_name(const p2pi_grid *grid, p2pi_span name)
 
 /* The first, the second ... of the columns that are still in use. */
 static size_t
-in_use(const chooser *self, size_t place)
+in_use(const role_finder *self, size_t place)
 {
     for (size_t k = 0; k < self->grid->width; k++)
         if (!self->unused[k] && place-- == 0)
@@ -56,7 +56,7 @@ in_use(const chooser *self, size_t place)
 }
 
 static size_t
-count_in_use(const chooser *self)
+count_in_use(const role_finder *self)
 {
     size_t count = 0;
 
@@ -93,7 +93,7 @@ find(const p2pi_grid *grid, const char *option, p2pi_span word, size_t *column)
 
 /* A prediction needs only the offsets. */
 static p2p_status
-find_auxiliary(chooser *self, int predicts)
+find_auxiliary(role_finder *self, int predicts)
 {
     p2pi_span list, word;
     char option[16];
@@ -119,7 +119,7 @@ find_auxiliary(chooser *self, int predicts)
 
 /* The column of the sites stays a feature if the option site asks for their effects. */
 static p2p_status
-keep_listed(chooser *self)
+keep_listed(role_finder *self)
 {
     p2pi_span list = p2pi_span_of(self->param->use.s), word;
     unsigned char *listed = p2pi_arena_take(self->grid->arena, self->grid->width);
@@ -150,7 +150,7 @@ keep_listed(chooser *self)
 }
 
 static p2p_status
-follow_options(chooser *self, const char *site)
+follow_options(role_finder *self, const char *site)
 {
     p2pi_span list, word;
     p2p_status st = P2P_OK;
@@ -173,13 +173,13 @@ follow_options(chooser *self, const char *site)
 }
 
 static int
-label_is(const chooser *self, const char *word)
+label_is(const role_finder *self, const char *word)
 {
     return strcmp(self->param->label.s, word) == 0;
 }
 
 static p2p_status
-find_label(chooser *self)
+find_label(role_finder *self)
 {
     p2pi_span name = p2pi_span_of(self->param->label.s), list = name;
     p2p_status st;
@@ -202,7 +202,7 @@ find_label(chooser *self)
 static p2p_status
 sample_row(void *user, const p2pi_cells *row)
 {
-    chooser *self = user;
+    role_finder *self = user;
     double value;
 
     for (size_t k = 0; k < row->count; k++)
@@ -220,7 +220,7 @@ sample_row(void *user, const p2pi_cells *row)
 
 /* The word consists of small letters. The name may have capital letters. */
 static int
-is_named(const chooser *self, size_t k, const char *word)
+is_named(const role_finder *self, size_t k, const char *word)
 {
     const char *name = self->grid->names != NULL ? self->grid->names[k] : "";
 
@@ -230,7 +230,7 @@ is_named(const chooser *self, size_t k, const char *word)
 }
 
 static void
-leave_out(chooser *self, size_t k)
+leave_out(role_finder *self, size_t k)
 {
     self->unused[k] = 1;
     p2pi_guess(self->grid->guesses, "column %s is left out, because it seems to number the rows; index=no keeps it",
@@ -239,7 +239,7 @@ leave_out(chooser *self, size_t k)
 
 /* pandas and R write row numbers without a name. pandas calls this column "Unnamed: 0" when it reads the file. */
 static void
-leave_out_unnamed(chooser *self)
+leave_out_unnamed(role_finder *self)
 {
     const char *const *names = self->grid->names;
 
@@ -250,7 +250,7 @@ leave_out_unnamed(chooser *self)
 }
 
 static int
-may_number_rows(const chooser *self, size_t least_rows)
+may_number_rows(const role_finder *self, size_t least_rows)
 {
     if (self->param->index != P2PI_GUESSED || self->unused[0] || count_in_use(self) < 3)
         return 0;
@@ -260,7 +260,7 @@ may_number_rows(const chooser *self, size_t least_rows)
 
 /* Next to a column x, a column y may be a coordinate. */
 static size_t
-label_by_name(const chooser *self)
+label_by_name(const role_finder *self)
 {
     static const char *const names[] = { "label", "target", "class", "outcome", "x", "y" };
 
@@ -272,7 +272,7 @@ label_by_name(const chooser *self)
 }
 
 static size_t
-guess_label(const chooser *self)
+guess_label(const role_finder *self)
 {
     const size_t named = label_by_name(self), last = in_use(self, count_in_use(self) - 1);
 
@@ -285,7 +285,7 @@ guess_label(const chooser *self)
 
 /* At least two columns are in use. Consecutive years may be a feature, but are hardly the label. */
 static void
-choose_label(chooser *self)
+choose_label(role_finder *self)
 {
     if (label_is(self, "auto")) {
         if (may_number_rows(self, SURE_ROWS) && label_by_name(self) != 0 &&
@@ -304,9 +304,9 @@ choose_label(chooser *self)
 /* ---- roles */
 
 static p2p_status
-begin(chooser *self, p2pi_roles *out, const p2pi_grid *grid, size_t columns)
+begin(role_finder *self, p2pi_roles *out, const p2pi_grid *grid, size_t columns)
 {
-    *self = (chooser){ out, grid, &grid->input->param, .label = P2PI_NO_COLUMN };
+    *self = (role_finder){ out, grid, &grid->input->param, .label = P2PI_NO_COLUMN };
     *out = (p2pi_roles){ .site = P2PI_NO_COLUMN };
     for (size_t i = 0; i < P2PI_AUXILIARY_OPTIONS; i++)
         out->auxiliary[i] = P2PI_NO_COLUMN;
@@ -319,7 +319,7 @@ begin(chooser *self, p2pi_roles *out, const p2pi_grid *grid, size_t columns)
 
 /* A table with exactly `features` columns has no label. */
 static p2p_status
-choose(chooser *self, const p2pi_format *format, const char *site, size_t features)
+choose(role_finder *self, const p2pi_format *format, const char *site, size_t features)
 {
     p2p_status st = format->read_cells(self->grid, sample_row, self);
 
@@ -339,7 +339,7 @@ choose(chooser *self, const p2pi_format *format, const char *site, size_t featur
 p2p_status
 p2pi_roles_choose(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *grid, const char *site)
 {
-    chooser self;
+    role_finder self;
     p2p_status st;
 
     if (grid->width < 2)
@@ -357,7 +357,7 @@ p2pi_roles_choose(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *g
 }
 
 static p2p_status
-match_names(chooser *self, const p2p_schema *schema)
+match_names(role_finder *self, const p2p_schema *schema)
 {
     const p2pi_grid *grid = self->grid;
 
@@ -379,7 +379,7 @@ match_names(chooser *self, const p2p_schema *schema)
 }
 
 static void
-report_order(const chooser *self, const p2p_schema *schema)
+report_order(const role_finder *self, const p2p_schema *schema)
 {
     char list[P2PI_NOTICE_MAX] = "";
 
@@ -395,7 +395,7 @@ report_order(const chooser *self, const p2p_schema *schema)
 }
 
 static p2p_status
-match_order(chooser *self, const p2pi_format *format, const p2p_schema *schema)
+match_order(role_finder *self, const p2pi_format *format, const p2p_schema *schema)
 {
     const size_t columns = schema->column_count > 0 ? schema->column_count : schema->features;
     const p2p_status st = choose(self, format, "", columns);
@@ -409,7 +409,7 @@ match_order(chooser *self, const p2pi_format *format, const p2p_schema *schema)
 
 /* For a schema without features. */
 static p2p_status
-match_label(chooser *self, const p2p_schema *schema)
+match_label(role_finder *self, const p2p_schema *schema)
 {
     p2p_status st = find_label(self);
 
@@ -426,7 +426,7 @@ p2pi_roles_match(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *gr
 {
     const size_t count = schema->column_count;
     const int named = grid->names != NULL && count > 0 && schema->columns[0].name != NULL;
-    chooser self;
+    role_finder self;
     p2p_status st = begin(&self, out, grid, named ? count : grid->width);
 
     if (st == P2P_OK)

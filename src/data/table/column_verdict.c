@@ -88,7 +88,7 @@ is_free_text(const p2pi_column_facts *c)
            (distinct > 3 && 2 * distinct >= c->numbers + c->words);
 }
 
-p2pi_verdict
+p2pi_column_quality
 p2pi_column_verdict(const p2pi_survey *survey, size_t i)
 {
     const p2pi_column_facts *c = &survey->columns[i];

@@ -12,10 +12,10 @@ typedef enum {
     P2PI_COLUMN_CONSTANT,
     P2PI_COLUMN_IDENTIFIER,
     P2PI_COLUMN_FREE_TEXT /* too many or too long texts for categories */
-} p2pi_verdict;
+} p2pi_column_quality;
 
 /** For column i of the survey. Column 0, the label, is never an identifier. */
-p2pi_verdict p2pi_column_verdict(const p2pi_survey *survey, size_t i);
+p2pi_column_quality p2pi_column_verdict(const p2pi_survey *survey, size_t i);
 
 /** Returns 1 if a column has numbers, and all its words stand for a missing value, such as "." or "unknown". */
 int p2pi_column_has_markers(const p2pi_column_facts *c);

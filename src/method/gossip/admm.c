@@ -22,12 +22,12 @@ typedef struct {
     size_t offset, dim; /* in the iterate v */
     p2p_collective *references;
     double rate, damping; /* of the references, and of the updates of z and u */
-} block;
+} entry_block;
 
 typedef struct {
     p2p_method_options common;
     const p2p_local_vt *f;
-    block prices, shared;
+    entry_block prices, shared;
     p2pi_admm_edge *edges;
     size_t degree;
     p2pi_couplings *inner;
@@ -108,7 +108,7 @@ solve(admm *s, p2p_context *m)
 }
 
 static p2p_status
-send_block(p2p_context *m, const block *b)
+send_block(p2p_context *m, const entry_block *b)
 {
     return b->dim > 0 ? p2p_send(m, b->references, (p2p_view){ entries(m->x) + b->offset, b->dim, P2P_F64 }) : P2P_OK;
 }
@@ -164,7 +164,7 @@ heard_of(const admm *s, size_t j)
 }
 
 static void
-hear_block(admm *s, p2p_context *m, const block *b)
+hear_block(admm *s, p2p_context *m, const entry_block *b)
 {
     p2p_heard h;
 
@@ -248,14 +248,14 @@ conclude(const void *self, p2p_conclusion *out)
  * `progress` rounds, and z and u must not be faster. All nodes need the same numbers, so the measured error is rounded.
  */
 static p2p_status
-open_block(p2p_context *m, block *b, const char *name, size_t offset, size_t dim)
+open_block(p2p_context *m, entry_block *b, const char *name, size_t offset, size_t dim)
 {
     p2p_collective_config config = { .name = name, .route = P2P_GOSSIP, .memory = P2P_REFERENCE, .dim = dim };
     const p2p_compressor_constants *compressor;
     double error, progress;
     p2p_status st;
 
-    *b = (block){ .offset = offset, .dim = dim };
+    *b = (entry_block){ .offset = offset, .dim = dim };
     if (dim == 0)
         return P2P_OK;
     if ((st = p2p_constants(m, NULL, dim, &compressor, &error)) != P2P_OK)

@@ -84,7 +84,7 @@ game_receive(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 static int
-is_biased(p2pi_loss loss)
+is_biased(p2pi_compressor_class loss)
 {
     return loss == P2PI_CONTRACTIVE || loss == P2PI_ONE_BIT;
 }
@@ -96,7 +96,7 @@ is_biased(p2pi_loss loss)
  * robust aggregator, the L of a node can exceed the agreed one.
  */
 static double
-step_factor(const cold *self, const p2p_setting *at, p2pi_loss loss)
+step_factor(const cold *self, const p2p_setting *at, p2pi_compressor_class loss)
 {
     const double L = at->smoothness, mu = at->convexity;
 
@@ -107,7 +107,7 @@ step_factor(const cold *self, const p2p_setting *at, p2pi_loss loss)
 
 /* The optimistic operator halves the stable step size, and compression reduces it further. */
 static double
-game_step_factor(const p2p_setting *at, p2pi_loss loss)
+game_step_factor(const p2p_setting *at, p2pi_compressor_class loss)
 {
     if (loss == P2PI_GENTLE)
         return at->convexity > 0 ? 0.2 : 0.4;
@@ -151,7 +151,7 @@ choose_gains(cold *self, p2p_context *m, p2pi_tamed *c, int game)
     p2p_status st;
 
     if ((automatic && (st = p2pi_need_figures(m, "gossip")) != P2P_OK) ||
-        (st = automatic ? p2pi_tame(m, c) : p2pi_loss_of(m, c)) != P2P_OK)
+        (st = automatic ? p2pi_tame(m, c) : p2pi_compressor_class_of(m, c)) != P2P_OK)
         return st;
     if (game)
         choose_game_gains(self, m, c);

@@ -66,7 +66,7 @@ static p2p_status
 unbiased_gains(lead *self, p2p_context *m)
 {
     p2pi_tamed c;
-    p2p_status st = p2pi_loss_of(m, &c);
+    p2p_status st = p2pi_compressor_class_of(m, &c);
 
     if (st != P2P_OK)
         return st;

@@ -108,8 +108,8 @@ open_links(void *instance, p2p_context *m)
 
 /* ---- the tables */
 
-static const p2pi_link uplink = { .start = open_links, .send = send_up, .receive = receive_up };
-static const p2pi_link downlink = { .send = send_down, .receive = receive_down };
+static const p2pi_compose_link uplink = { .start = open_links, .send = send_up, .receive = receive_up };
+static const p2pi_compose_link downlink = { .send = send_down, .receive = receive_down };
 
 static const p2p_option liec_options[] = {
     P2PI_STEP,

@@ -79,7 +79,7 @@ up_start(void *instance, p2p_context *m)
 
 /* ---- the tables */
 
-static const p2pi_link uplink = { .start = up_start, .send = up_send, .receive = up_receive };
+static const p2pi_compose_link uplink = { .start = up_start, .send = up_send, .receive = up_receive };
 
 #define A                                                                                                            \
     P2PI_FRACTION("a", "auto", "fraction of a message that is added to the reference of the Hessian", p2pi_newton, a)

@@ -107,8 +107,8 @@ start(void *instance, p2p_context *m)
 /* ---- the tables */
 
 static const p2pi_source source = { .start = start, .point = point, .step = update_w };
-static const p2pi_link uplink = { .send = up_send, .receive = up_receive };
-static const p2pi_link downlink = { .send = p2pi_send_down, .receive = p2pi_receive_down };
+static const p2pi_compose_link uplink = { .send = up_send, .receive = up_receive };
+static const p2pi_compose_link downlink = { .send = p2pi_send_down, .receive = p2pi_receive_down };
 
 static const p2p_option options[] = {
     P2PI_NEWTON_OPTIONS("2"), P2PI_FRACTION("p", "auto", "probability that gradients are sent", p2pi_newton, p),

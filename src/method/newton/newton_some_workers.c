@@ -104,7 +104,7 @@ up_start(void *instance, p2p_context *m)
 /* ---- the tables */
 
 static const p2pi_source source = { .point = point };
-static const p2pi_link uplink = { .start = up_start, .send = up_send, .receive = up_receive };
+static const p2pi_compose_link uplink = { .start = up_start, .send = up_send, .receive = up_receive };
 
 static const p2p_option options[] = {
     P2PI_INT("part", "0", "0", NULL, "workers of a round; 0: half of them", p2pi_newton, part), P2PI_END

@@ -14,9 +14,9 @@
 
 typedef struct {
     p2pi_compose base;
-    p2pi_levels_options options;
+    p2pi_two_levels_options options;
     double error_decay; /* 0: no such option */
-    p2pi_levels levels;
+    p2pi_two_levels levels;
 } diloco;
 
 static p2p_view
@@ -24,7 +24,7 @@ inner_point(void *instance, p2p_context *m)
 {
     const diloco *self = instance;
 
-    return p2pi_levels_point(&self->levels, m);
+    return p2pi_two_levels_point(&self->levels, m);
 }
 
 static p2p_status
@@ -35,7 +35,7 @@ inner_step(void *instance, p2p_context *m)
     if (m->pass == 0 && self->error_decay > 0)
         p2p_rescale(m, self->base.up, self->error_decay);
     self->levels.tau = self->base.gradients;
-    p2pi_levels_step(&self->levels, m, self->base.paced.shortening * m->step);
+    p2pi_two_levels_step(&self->levels, m, self->base.paced.shortening * m->step);
     return P2P_OK;
 }
 
@@ -65,7 +65,7 @@ start_levels(void *instance, p2p_context *m)
     diloco *self = instance;
     const int64_t given_tau = self->options.tau;
     const int needs_limit = p2pi_paced_needs_limit(&self->base.common, m->setting);
-    const p2p_status st = p2pi_levels_start(&self->levels, m, &self->options, p2pi_up_spec(&self->base, m));
+    const p2p_status st = p2pi_two_levels_start(&self->levels, m, &self->options, p2pi_up_spec(&self->base, m));
 
     self->base.gradients = self->levels.tau;
     return st == P2P_OK && self->base.paced.on ? start_paced(self, m, given_tau, needs_limit) : st;

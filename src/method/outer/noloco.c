@@ -13,9 +13,9 @@
 
 typedef struct {
     p2p_method_options common;
-    p2pi_levels_options options;
+    p2pi_two_levels_options options;
     double gossip;
-    p2pi_levels levels;
+    p2pi_two_levels levels;
     p2p_collective *mix;
 } noloco;
 
@@ -26,7 +26,7 @@ noloco_point(void *instance, p2p_context *m)
 {
     const noloco *self = instance;
 
-    return p2pi_levels_point(&self->levels, m);
+    return p2pi_two_levels_point(&self->levels, m);
 }
 
 static p2p_status
@@ -34,8 +34,8 @@ noloco_send(void *instance, p2p_context *m)
 {
     noloco *self = instance;
 
-    p2pi_levels_step(&self->levels, m, m->step);
-    if (!p2pi_levels_is_last(&self->levels, m))
+    p2pi_two_levels_step(&self->levels, m, m->step);
+    if (!p2pi_two_levels_is_last(&self->levels, m))
         return P2P_OK;
     p2p_vec_axpy(m->g, -self->gossip / self->options.outer_step, p2p_view_of(m->x));
     return p2p_send(m, self->mix, p2p_view_of(m->g));
@@ -47,7 +47,7 @@ noloco_receive(void *instance, p2p_context *m)
     noloco *self = instance;
     p2p_status st;
 
-    if (!p2pi_levels_is_last(&self->levels, m))
+    if (!p2pi_two_levels_is_last(&self->levels, m))
         return P2P_OK;
     st = p2p_receive_into(m, self->mix, self->gossip / self->options.outer_step, p2p_view_of(m->x), 1, m->g);
     if (st == P2P_OK)
@@ -64,7 +64,7 @@ noloco_start(void *instance, p2p_context *m)
     p2p_status st;
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    st = p2pi_levels_start(&self->levels, m, &self->options, NULL);
+    st = p2pi_two_levels_start(&self->levels, m, &self->options, NULL);
     p2pi_if_auto(&self->gossip, self->options.outer_step);
     return st == P2P_OK ? p2pi_open_plain(m, &self->mix, P2P_GOSSIP, 0) : st;
 }

@@ -20,10 +20,10 @@ enum { PIECES_MAX = 256 };
 
 typedef struct {
     p2p_method_options common;
-    p2pi_levels_options options;
+    p2pi_two_levels_options options;
     int64_t fragments, overlap;
     double mix;
-    p2pi_levels levels;
+    p2pi_two_levels levels;
     size_t pieces; /* of one fragment */
     p2p_vec drift; /* x - y */
     p2p_vec error; /* of a biased compressor, else no data */
@@ -106,7 +106,7 @@ streaming_point(void *instance, p2p_context *m)
 
     if (m->pass == self->levels.tau)
         return p2p_nothing;
-    p2pi_levels_draw(&self->levels, m);
+    p2pi_two_levels_draw(&self->levels, m);
     p2p_vec_sub(self->levels.y, p2p_view_of(m->x), p2p_view_of(self->drift));
     return p2p_view_of(self->levels.y);
 }
@@ -226,7 +226,7 @@ streaming_start(void *instance, p2p_context *m)
     streaming *self = instance;
     p2p_status st;
 
-    if ((st = p2pi_levels_start(&self->levels, m, &self->options, NULL)) != P2P_OK ||
+    if ((st = p2pi_two_levels_start(&self->levels, m, &self->options, NULL)) != P2P_OK ||
         (st = choose_pieces(self, m->setting)) != P2P_OK ||
         (self->levels.y.data == NULL && (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y)) != P2P_OK) ||
         (st = p2p_vector(m, "drift", P2P_OWN, 0, &self->drift)) != P2P_OK ||

@@ -6,20 +6,20 @@
 /* ---- a round */
 
 void
-p2pi_levels_draw(const p2pi_levels *self, p2p_context *m)
+p2pi_two_levels_draw(const p2pi_two_levels *self, p2p_context *m)
 {
     m->draw = (uint32_t)(m->round * self->tau + m->pass);
 }
 
 p2p_view
-p2pi_levels_point(const p2pi_levels *self, p2p_context *m)
+p2pi_two_levels_point(const p2pi_two_levels *self, p2p_context *m)
 {
-    p2pi_levels_draw(self, m);
+    p2pi_two_levels_draw(self, m);
     return p2p_view_of(m->pass == 0 ? m->x : self->y);
 }
 
 void
-p2pi_levels_step(p2pi_levels *self, p2p_context *m, double step)
+p2pi_two_levels_step(p2pi_two_levels *self, p2p_context *m, double step)
 {
     if (self->y.data == NULL) {
         p2p_vec_scale(m->g, step);
@@ -28,14 +28,14 @@ p2pi_levels_step(p2pi_levels *self, p2p_context *m, double step)
     if (m->pass == 0)
         p2p_vec_copy(self->y, p2p_view_of(m->x));
     p2pi_optimiser_step(&self->inner, self->y, m->g, step);
-    if (p2pi_levels_is_last(self, m))
+    if (p2pi_two_levels_is_last(self, m))
         p2p_vec_sub(m->g, p2p_view_of(m->x), p2p_view_of(self->y));
 }
 
 /* ---- automatic parameters */
 
 static void
-choose_defaults(p2pi_levels_options *options, unsigned problem)
+choose_defaults(p2pi_two_levels_options *options, unsigned problem)
 {
     const int network = (problem & P2P_PROBLEM_NETWORK) != 0;
 
@@ -52,7 +52,7 @@ choose_defaults(p2pi_levels_options *options, unsigned problem)
  * update of a round, with all inner steps and the outer momentum, must then be short.
  */
 static double
-step_share(const p2pi_levels *self, p2p_context *m, const char *compressor)
+step_share(const p2pi_two_levels *self, p2p_context *m, const char *compressor)
 {
     const double undamped = self->outer.m.data != NULL ? 1 - self->outer.p.beta : 1;
     const p2p_compressor_constants *c;
@@ -67,7 +67,7 @@ step_share(const p2pi_levels *self, p2p_context *m, const char *compressor)
 /* ---- start */
 
 p2p_status
-p2pi_levels_start(p2pi_levels *self, p2p_context *m, p2pi_levels_options *options, const char *compressor)
+p2pi_two_levels_start(p2pi_two_levels *self, p2p_context *m, p2pi_two_levels_options *options, const char *compressor)
 {
     p2pi_optimiser_param inner, outer;
     p2p_status st;

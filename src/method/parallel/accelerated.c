@@ -83,7 +83,7 @@ both_start(void *instance, p2p_context *m)
     return st == P2P_OK ? p2p_open(m, &self->slow, config) : st;
 }
 
-static const p2pi_link both = { .start = both_start, .send = both_send, .receive = p2pi_receive_up };
+static const p2pi_compose_link both = { .start = both_start, .send = both_send, .receive = p2pi_receive_up };
 
 #define LINKS .up = &both, .down = &p2pi_down_direction, P2PI_NEEDS_UNBIASED
 

@@ -130,7 +130,7 @@ update_start(void *instance, p2p_context *m)
     return st == P2P_OK ? p2p_vector(m, "e-down", P2P_COMMON, 0, &self->e) : st;
 }
 
-static const p2pi_link update = { update_start, update_send, update_receive, .separable = 1 };
+static const p2pi_compose_link update = { update_start, update_send, update_receive, .separable = 1 };
 
 /* ---- rows */
 

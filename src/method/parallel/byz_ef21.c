@@ -120,7 +120,7 @@ static const p2pi_source estimate = {
     .start = estimate_start, .point = look_ahead, .compute = average, .step = descend, .chooses_step = 1
 };
 
-static const p2pi_link references = { .send = p2pi_send_up, .updated = p2pi_receive_up };
+static const p2pi_compose_link references = { .send = p2pi_send_up, .updated = p2pi_receive_up };
 
 static const p2p_option options[] = {
     P2PI_STEP,

@@ -73,7 +73,7 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
     return 1 / (1 + lost / (1 - lost));
 }
 
-static const p2pi_link by_direction = { PREDICTED, .finish = keep_direction };
+static const p2pi_compose_link by_direction = { PREDICTED, .finish = keep_direction };
 static const p2p_option cafe_options[] = { P2PI_STEP, P2PI_END };
 
 P2PI_ROW(cafe, cafe, "cafe", "CAFe: the previous mean is the reference of all workers; inexact", "arXiv:2412.04538",
@@ -147,7 +147,7 @@ read_guide(cafe *self, p2p_context *m)
 static p2p_status
 guided_start(void *instance, p2p_context *m)
 {
-    static const p2pi_link up = { PREDICTED };
+    static const p2pi_compose_link up = { PREDICTED };
     static const p2pi_row row = {
         .options = guided_options, .up = &up, .down = &p2pi_down_model, P2PI_NEEDS_CONTRACTIVE
     };

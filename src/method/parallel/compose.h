@@ -37,12 +37,12 @@ typedef struct {
     p2pi_part_fn *updated; /* uplink: runs after the references have changed, before the downlink sends */
     p2pi_part_fn *finish;  /* uplink: runs first in p2pi_descend, and may change `out` */
     int separable;         /* the link works entry by entry */
-} p2pi_link;
+} p2pi_compose_link;
 
 typedef struct {
     const p2p_option *options;
     const p2pi_source *source; /* NULL: the gradient */
-    const p2pi_link *up, *down;
+    const p2pi_compose_link *up, *down;
     p2p_memory memory;  /* of p2pi_up_mean; option ef can replace P2P_ERROR_IF_BIASED */
     unsigned flags;     /* of p2pi_up_mean: P2P_BY_RULE, P2P_SUMMED */
     unsigned needs;     /* the compressor of the swarm must have one of these traits; 0: any compressor */
@@ -91,9 +91,9 @@ extern const p2p_stage p2pi_compose_stages[2];
 
 /* ---- standard links; see uplinks.c and downlinks.c */
 
-extern const p2pi_link p2pi_up_mean, p2pi_up_reference;
-extern const p2pi_link p2pi_down_model, p2pi_down_direction, p2pi_down_estimate, p2pi_down_ef21, p2pi_down_mcm,
-    p2pi_down_mcm_each, p2pi_down_replica;
+extern const p2pi_compose_link p2pi_up_mean, p2pi_up_reference;
+extern const p2pi_compose_link p2pi_down_model, p2pi_down_direction, p2pi_down_estimate, p2pi_down_ef21,
+    p2pi_down_mcm, p2pi_down_mcm_each, p2pi_down_replica;
 
 /* ---- for other links */
 

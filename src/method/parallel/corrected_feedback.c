@@ -82,8 +82,8 @@ down_start(void *instance, p2p_context *m)
 
 /* ---- the tables */
 
-static const p2pi_link uplink = { .start = up_start, .send = up_send, .receive = p2pi_receive_up };
-static const p2pi_link downlink = { .start = down_start, .send = down_send, .receive = down_receive };
+static const p2pi_compose_link uplink = { .start = up_start, .send = up_send, .receive = p2pi_receive_up };
+static const p2pi_compose_link downlink = { .start = down_start, .send = down_send, .receive = down_receive };
 
 static const p2p_option options[] = {
     P2PI_STEP, P2PI_LAM("lam|alpha", "(0"),

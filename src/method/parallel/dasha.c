@@ -157,7 +157,7 @@ change_start(void *instance, p2p_context *m)
 
 static const p2pi_source estimate = { .start = estimate_start, .point = estimate_point, .compute = estimate_compute };
 
-static const p2pi_link changes = { .start = change_start, .send = change_send, .updated = p2pi_receive_up };
+static const p2pi_compose_link changes = { .start = change_start, .send = change_send, .updated = p2pi_receive_up };
 
 #define P(help) P2PI_FRACTION("p", "auto", help, dasha, p)
 #define B P2PI_FRACTION("b", "0.1", "weight of a new batch", dasha, b)

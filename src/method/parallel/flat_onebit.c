@@ -185,8 +185,8 @@ flat_start(void *instance, p2p_context *m)
 
 /* ---- the tables */
 
-const p2pi_link p2pi_up_flat = { .start = flat_start, .send = send_up, .receive = receive_up };
-const p2pi_link p2pi_down_flat = { .send = send_down, .receive = receive_down };
+const p2pi_compose_link p2pi_up_flat = { .start = flat_start, .send = send_up, .receive = receive_up };
+const p2pi_compose_link p2pi_down_flat = { .send = send_down, .receive = receive_down };
 
 static const p2p_option fo_sgd_options[] = {
     P2PI_LR("auto"),

@@ -13,6 +13,6 @@ typedef struct p2pi_flat {
     double *dither;
 } p2pi_flat;
 
-extern const p2pi_link p2pi_up_flat, p2pi_down_flat;
+extern const p2pi_compose_link p2pi_up_flat, p2pi_down_flat;
 
 #endif

@@ -121,8 +121,8 @@ pair_start(void *instance, p2p_context *m)
     return p2pi_open_plain(m, &self->down, P2P_BROADCAST, 0);
 }
 
-static const p2pi_link pair_up = { .start = pair_start, .send = pair_send_up, .receive = pair_receive_up };
-static const p2pi_link pair_down = { .send = pair_send_down, .receive = pair_receive_down };
+static const p2pi_compose_link pair_up = { .start = pair_start, .send = pair_send_up, .receive = pair_receive_up };
+static const p2pi_compose_link pair_down = { .send = pair_send_down, .receive = pair_receive_down };
 
 /* ---- rows */
 

@@ -43,8 +43,8 @@ votes_start(void *instance, p2p_context *m)
     return p2p_open(m, &self->down, &(p2p_collective_config){ .route = P2P_BROADCAST, .compressor = SIGNS });
 }
 
-const p2pi_link p2pi_up_votes = { .start = votes_start, .send = p2pi_send_up, .receive = p2pi_receive_up };
-const p2pi_link p2pi_down_majority = { .send = majority_send, .receive = p2pi_receive_down };
+const p2pi_compose_link p2pi_up_votes = { .start = votes_start, .send = p2pi_send_up, .receive = p2pi_receive_up };
+const p2pi_compose_link p2pi_down_majority = { .send = majority_send, .receive = p2pi_receive_down };
 
 #define COMMON P2PI_LR("1e-3"), P2PI_OPTIMISER("sgd"), P2PI_CLIP
 

@@ -130,7 +130,9 @@ difference_start(void *instance, p2p_context *m)
 /* ---- the tables */
 
 static const p2pi_source source = { .point = difference_point, .compute = difference_compute };
-static const p2pi_link uplink = { .start = difference_start, .send = difference_send, .receive = difference_receive };
+static const p2pi_compose_link uplink = { .start = difference_start,
+                                          .send = difference_send,
+                                          .receive = difference_receive };
 
 #define P P2PI_FRACTION("p", "auto", "probability of a round without compression", marina, p)
 

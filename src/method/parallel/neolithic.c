@@ -23,13 +23,13 @@ typedef struct {
     double pass_factor, sum_factor; /* both are 1 for a biased compressor */
     p2p_collective *pass[PASSES_MAX];
     p2p_vec e;
-} direction;
+} pass_chain;
 
 typedef struct {
     p2pi_compose base;
     int64_t passes;
     double momentum;
-    direction up, down;
+    pass_chain up, down;
     p2p_vec q, sum; /* y is base.w */
 } neolithic;
 
@@ -37,7 +37,7 @@ typedef struct {
 
 /* Send v + e and update e. v is overwritten. */
 static p2p_status
-send_passes(neolithic *self, p2p_context *m, const direction *d, p2p_vec v)
+send_passes(neolithic *self, p2p_context *m, const pass_chain *d, p2p_vec v)
 {
     p2p_status st;
 
@@ -59,7 +59,7 @@ send_passes(neolithic *self, p2p_context *m, const direction *d, p2p_vec v)
 
 /* out = factor times the sum of the passes. */
 static p2p_status
-receive_passes(neolithic *self, p2p_context *m, const direction *d, double factor)
+receive_passes(neolithic *self, p2p_context *m, const pass_chain *d, double factor)
 {
     p2p_status st = P2P_OK;
 
@@ -129,7 +129,7 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 /* ---- start */
 
 static p2p_status
-open_passes(direction *d, p2p_context *m, p2p_collective_config config, int64_t passes)
+open_passes(pass_chain *d, p2p_context *m, p2p_collective_config config, int64_t passes)
 {
     const p2p_compressor_constants *c;
     p2p_status st = p2p_constants(m, config.compressor, 0, &c, NULL);
@@ -166,8 +166,8 @@ open_links(void *instance, p2p_context *m)
 
 /* ---- the tables */
 
-static const p2pi_link uplink = { .start = open_links, .send = send_up, .receive = receive_up };
-static const p2pi_link downlink = { .send = send_down, .receive = receive_down };
+static const p2pi_compose_link uplink = { .start = open_links, .send = send_up, .receive = receive_up };
+static const p2pi_compose_link downlink = { .send = send_down, .receive = receive_down };
 
 static const p2p_option neolithic_options[] = {
     P2PI_STEP, P2PI_INT("passes|R", "4", "1", "6", "number of compressions in each direction", neolithic, passes),

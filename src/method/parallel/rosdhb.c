@@ -82,7 +82,7 @@ masked_start(void *instance, p2p_context *m)
 
 /* ---- the tables */
 
-static const p2pi_link masked = { .start = masked_start, .send = masked_send, .receive = masked_receive };
+static const p2pi_compose_link masked = { .start = masked_start, .send = masked_send, .receive = masked_receive };
 
 static const p2p_option options[] = {
     P2PI_LR("auto"),

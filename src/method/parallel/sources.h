@@ -15,7 +15,7 @@ typedef struct {
     double balance_every;    /* rounds */
 } p2pi_shifts;
 
-extern const p2pi_link p2pi_up_shift, p2pi_up_tracking;
+extern const p2pi_compose_link p2pi_up_shift, p2pi_up_tracking;
 
 /* ---- momentum.c */
 
@@ -47,6 +47,6 @@ extern const p2pi_source p2pi_source_delta;
 
 /* ---- majority.c; the two links work only together */
 
-extern const p2pi_link p2pi_up_votes, p2pi_down_majority;
+extern const p2pi_compose_link p2pi_up_votes, p2pi_down_majority;
 
 #endif

@@ -303,7 +303,7 @@ map_start(void *instance, p2p_context *m)
 
 /* ---- the tables */
 
-static const p2pi_link uplink = { .start = map_start, .send = map_send, .updated = p2pi_receive_up };
+static const p2pi_compose_link uplink = { .start = map_start, .send = map_send, .updated = p2pi_receive_up };
 
 #define ZETA                                                                                                         \
     P2PI_REAL("zeta", "1", "0", NULL, "threshold of the trigger; a larger value skips more messages", three_point,   \

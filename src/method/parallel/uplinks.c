@@ -108,5 +108,5 @@ p2pi_receive_up(void *instance, p2p_context *m)
     return p2p_receive(m, collective_now(self, m), self->out);
 }
 
-const p2pi_link p2pi_up_mean = { mean_start, p2pi_send_up, p2pi_receive_up, .separable = 1 };
-const p2pi_link p2pi_up_reference = { reference_start, p2pi_send_up, p2pi_receive_up, .separable = 1 };
+const p2pi_compose_link p2pi_up_mean = { mean_start, p2pi_send_up, p2pi_receive_up, .separable = 1 };
+const p2pi_compose_link p2pi_up_reference = { reference_start, p2pi_send_up, p2pi_receive_up, .separable = 1 };

@@ -15,7 +15,7 @@
 typedef struct {
     size_t source, target, weight; /* columns; SIZE_MAX: there is none */
     int numbered;                  /* every node must be a number */
-} layout;
+} edge_columns;
 
 static int
 is_integer(p2pi_span text)
@@ -51,12 +51,13 @@ has_row_numbers(p2pi_graph_line line)
 }
 
 static int
-read_header(p2pi_graph_line line, layout *out)
+read_header(p2pi_graph_line line, edge_columns *out)
 {
     static const char *const names[][2] = { { "source", "target" }, { "from", "to" }, { "src", "dst" } };
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        layout found = { column_of(line, names[i][0]), column_of(line, names[i][1]), column_of(line, "weight"), 0 };
+        edge_columns found = { column_of(line, names[i][0]), column_of(line, names[i][1]), column_of(line, "weight"),
+                               0 };
 
         if (found.source == SIZE_MAX || found.target == SIZE_MAX)
             continue;
@@ -67,7 +68,7 @@ read_header(p2pi_graph_line line, layout *out)
     }
     if (!has_row_numbers(line))
         return 0;
-    *out = (layout){ 1, 2, p2pi_graph_width(line) == 4 ? 3 : column_of(line, "weight"), 0 };
+    *out = (edge_columns){ 1, 2, p2pi_graph_width(line) == 4 ? 3 : column_of(line, "weight"), 0 };
     return 1;
 }
 
@@ -112,18 +113,18 @@ int
 p2pi_is_edge_list(p2pi_span text)
 {
     p2pi_graph_line line = { .rest = text };
-    layout unused;
+    edge_columns unused;
 
     return states_mixing(text) || !p2pi_graph_next_row(&line) || text.at[0] == '%' || read_header(line, &unused);
 }
 
 /* Returns the line of the header, or 0. A name among numbers is probably a typing error. */
 static size_t
-find_layout(p2pi_graph_reader *graph, p2pi_span text, layout *out)
+find_layout(p2pi_graph_reader *graph, p2pi_span text, edge_columns *out)
 {
     p2pi_graph_line line = { .rest = text };
 
-    *out = (layout){ 0, 1, 2, 0 };
+    *out = (edge_columns){ 0, 1, 2, 0 };
     if (!p2pi_graph_next_row(&line))
         return 0;
     if (read_header(line, out) || is_other_header(line)) {
@@ -137,7 +138,7 @@ find_layout(p2pi_graph_reader *graph, p2pi_span text, layout *out)
 }
 
 static uint32_t
-take_node(p2pi_graph_reader *graph, const layout *columns, p2pi_span id)
+take_node(p2pi_graph_reader *graph, const edge_columns *columns, p2pi_span id)
 {
     if (columns->numbered && !is_integer(id))
         p2pi_graph_fail(graph, "node \"%.*s\": expected a number from 0; a .ncol file may mix numbers and names",
@@ -148,7 +149,7 @@ take_node(p2pi_graph_reader *graph, const layout *columns, p2pi_span id)
 }
 
 static void
-take_edge(p2pi_graph_reader *graph, const layout *columns, p2pi_graph_line line)
+take_edge(p2pi_graph_reader *graph, const edge_columns *columns, p2pi_graph_line line)
 {
     uint32_t u, v;
 
@@ -179,7 +180,7 @@ void
 p2pi_edge_list_parse(p2pi_graph_reader *graph, p2pi_span text)
 {
     p2pi_graph_line line = { .rest = text };
-    layout columns;
+    edge_columns columns;
     const size_t header = find_layout(graph, text, &columns);
 
     if (states_mixing(text))

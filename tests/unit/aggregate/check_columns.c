@@ -86,10 +86,10 @@ START_TEST(of_values_equally_far_from_the_median_the_later_goes)
 }
 END_TEST
 
-static p2pi_rows
+static p2pi_rule_input
 rows_of(const cloud *c, const void **row)
 {
-    p2pi_rows rows = { .count = c->count, .own = 1, .row = row, .dim = c->dim, .type = c->type };
+    p2pi_rule_input rows = { .count = c->count, .own = 1, .row = row, .dim = c->dim, .type = c->type };
 
     for (size_t j = 0; j < c->count; j++)
         row[j] = c->data[j];
@@ -103,7 +103,7 @@ START_TEST(pairs_are_distances_and_products_about_the_median)
     for (int type = P2P_F32; type <= P2P_F64; type++) {
         cloud c = cloud_new(count, DIM, (p2p_dtype)type, 3);
         const void *row[CLOUD_MAX];
-        p2pi_rows rows = rows_of(&c, row);
+        p2pi_rule_input rows = rows_of(&c, row);
         double *block, pair[16 * 16], tolerance = type == P2P_F32 ? 1e-7 : 1e-15;
 
         ck_assert_int_eq(posix_memalign((void **)&block, 64, 2 * count * P2PI_STRIDE * sizeof *block), 0);

@@ -34,7 +34,7 @@ issue(double now)
 }
 
 /* The key of a guest is also its host. */
-static p2pi_refusal
+static p2pi_admission
 knock_as(size_t rank, size_t nodes, const char *key, const uint8_t *secret, double now)
 {
     p2pi_knock knock = { .rank = rank, .nodes = nodes, .card = { .name = "site" } };
@@ -45,7 +45,7 @@ knock_as(size_t rank, size_t nodes, const char *key, const uint8_t *secret, doub
     return p2pi_guest_list_admit(&list, &knock, now, &rank);
 }
 
-static p2pi_refusal
+static p2pi_admission
 knock(const char *key, const uint8_t *secret, double now)
 {
     return knock_as(0, 0, key, secret, now);
