@@ -98,7 +98,8 @@ libcore_la_SOURCES += \
 	%D%/wrappers/induced.c \
 	%D%/wrappers/layer_choices.c %D%/wrappers/layer_choices.h \
 	%D%/wrappers/layers.c %D%/wrappers/layers.h %D%/wrappers/layer_table.c %D%/wrappers/layer_table.h \
-	%D%/wrappers/lhc.c %D%/wrappers/lhc.h %D%/wrappers/lhc_cells.c %D%/wrappers/lhc_collective.c \
+	%D%/wrappers/lhc.c %D%/wrappers/lhc_cells.c %D%/wrappers/lhc_cells.h \
+	%D%/wrappers/lhc_collective.c %D%/wrappers/lhc_collective.h \
 	%D%/wrappers/multipass.c \
 	%D%/wrappers/peeling.c %D%/wrappers/peeling.h \
 	%D%/wrappers/scaled.c

@@ -16,7 +16,7 @@
  *
  * Li, Xu, Chen, Dwivedula, Wu, He, Akella, Kim, arXiv:2402.07529.
  */
-#include "compress/wrappers/lhc.h"
+#include "compress/wrappers/lhc_collective.h"
 
 #include "base/cursor.h"
 #include "base/fail.h"

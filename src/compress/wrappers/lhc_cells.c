@@ -1,5 +1,5 @@
 /* Entries into the cells of lhc and back, for messages and for sums. */
-#include "compress/wrappers/lhc.h"
+#include "compress/wrappers/lhc_cells.h"
 
 #include "compress/coding/bits.h"
 #include "compress/kernels/compress_kernels.h"

@@ -1,6 +1,6 @@
-/* Lossless homomorphic compression: what messages (lhc.c) and sums over all nodes (lhc_collective.c) share. */
-#ifndef P2PI_LHC_H
-#define P2PI_LHC_H
+/* The state and the cells of lhc. Messages (lhc.c) and sums over all nodes (lhc_collective.c) share them. */
+#ifndef P2PI_LHC_CELLS_H
+#define P2PI_LHC_CELLS_H
 
 #include "compress/compressor_table.h"
 #include "compress/wrappers/peeling.h"
@@ -53,11 +53,5 @@ void p2pi_lhc_fill(p2pi_lhc *w, int exponent);
 
 /** Values of the placed entries, times a factor, to w->real; returns the first that is not finite, else how many. */
 size_t p2pi_lhc_read_back(p2pi_lhc *w, int exponent, double factor);
-
-/* lhc_collective.c */
-void p2pi_lhc_set_stages(p2pi_codec *c, const p2pi_lhc *w);
-p2p_status p2pi_lhc_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);
-p2p_status p2pi_lhc_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf);
-p2p_status p2pi_lhc_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual);
 
 #endif
