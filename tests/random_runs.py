@@ -71,10 +71,17 @@ class LinearModel:
 def draw_run(draw):
     """Return the options, and the model if numpy knows it."""
     nodes, auto = draw.choice([1, 2, 3, 4, 4, 5, 6, 8]), draw.random() < 0.6
-    options = {"nodes": nodes, "seed": draw.randrange(1000), "transport": "sim", "method": "auto" if auto else "acold"}
+    options = {
+        "nodes": nodes,
+        "seed": draw.randrange(1000),
+        "transport": "sim",
+        "method": "auto" if auto else "acold",
+    }
     model = LinearModel(draw, nodes) if draw.random() < 0.7 else None
     if model:
-        options.update(problem=model.spec, data="table.npy", shard=draw.choice(["contiguous", "by-label", "shuffled"]))
+        options.update(
+            problem=model.spec, data="table.npy", shard=draw.choice(["contiguous", "by-label", "shuffled"])
+        )
     else:
         quadratic = f"quadratic:dim={draw.choice([3, 20, 60])},L={draw.choice([2, 100, 3000])}"
         options["problem"] = draw.choice([quadratic] * 2 + (GAMES + ["consensus:dim=30"] if auto else []))

@@ -29,8 +29,13 @@ class Process(subprocess.Popen):
     def __init__(self, arguments, log, **environment):
         self.log = log
         with open(log, "w") as out:
-            super().__init__(["nice", "-n3", os.environ["P2POPT"], *shlex.split(arguments)], stdin=subprocess.DEVNULL,
-                             stdout=out, stderr=out, env={**os.environ, **environment})
+            super().__init__(
+                ["nice", "-n3", os.environ["P2POPT"], *shlex.split(arguments)],
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=out,
+                env={**os.environ, **environment},
+            )
 
     def output(self):
         return self.log.read_text(errors="replace")
@@ -53,8 +58,13 @@ class TerminalProcess(Process):
         master, slave = pty.openpty()
         os.set_blocking(master, False)
         self.terminal, self.slave, self.text = open(master, "rb", 0), open(slave, "rb", 0), ""
-        subprocess.Popen.__init__(self, ["setsid", "--ctty", os.environ["P2POPT"], *shlex.split(arguments)],
-                                  stdin=slave, stdout=slave, stderr=slave)
+        subprocess.Popen.__init__(
+            self,
+            ["setsid", "--ctty", os.environ["P2POPT"], *shlex.split(arguments)],
+            stdin=slave,
+            stdout=slave,
+            stderr=slave,
+        )
 
     def output(self):
         self.text += (self.terminal.read() or b"").decode()
@@ -89,22 +99,34 @@ def free_ports(count):
 @pytest.fixture
 def node(start, tmp_path):
     """Writes swarm/swarm.yaml with three nodes, and starts the node of a rank."""
-    assert start("init --nodes 3 --output swarm --topology ring --method dgd --data sample:heart --rounds 100000000 "
-                 "--shard shuffled:validation=20% --report-every 100 --connect-timeout 600").wait(TIMEOUT) == 0
+    assert (
+        start(
+            "init --nodes 3 --output swarm --topology ring --method dgd --data sample:heart --rounds 100000000 "
+            "--shard shuffled:validation=20% --report-every 100 --connect-timeout 600"
+        ).wait(TIMEOUT)
+        == 0
+    )
     path, ports = tmp_path / "swarm/swarm.yaml", free_ports(3)
     path.write_text(re.sub(r"(?m)^([^#\n]*tcp://127.0.0.1:)\d+", lambda m: f"{m[1]}{ports.pop()}", path.read_text()))
     path.write_text(path.read_text().replace("  - endpoint:", "  - name: ulm\n    endpoint:", 1))
     return lambda rank, more="", **environment: start(
-        f"node --swarm swarm/swarm.yaml --rank {rank} --certificate swarm/node-{rank}.cert {more}", **environment)
+        f"node --swarm swarm/swarm.yaml --rank {rank} --certificate swarm/node-{rank}.cert {more}", **environment
+    )
 
 
 @pytest.fixture(scope="session")
 def browser():
     options = webdriver.ChromeOptions()
     # The sandbox of Chromium does not start as root. The rule imitates DNS rebinding, and blocks all other names.
-    for argument in ("--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-proxy-server",
-                     "--hide-scrollbars",
-                     "--host-resolver-rules=MAP evil.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"):
+    for argument in (
+        "--headless",
+        "--no-sandbox",
+        "--disable-gpu",
+        "--disable-dev-shm-usage",
+        "--no-proxy-server",
+        "--hide-scrollbars",
+        "--host-resolver-rules=MAP evil.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+    ):
         options.add_argument(argument)
     options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
     options.ignore_local_proxy_environment_variables()

@@ -10,8 +10,22 @@ from conftest import TIMEOUT, wait_for
 from selenium.webdriver import ActionChains, Keys
 
 HEART = "--data sample:heart --shard shuffled:validation=20% --problem logistic:lambda=1e-3 --quiet --output out"
-UNITS = {"": 1, "%": 0.01, "B": 1, "kB": 1e3, "MB": 1e6, "GB": 1e9, "ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1,
-         "bit/s": 1, "kbit/s": 1e3, "Mbit/s": 1e6, "Gbit/s": 1e9}
+UNITS = {
+    "": 1,
+    "%": 0.01,
+    "B": 1,
+    "kB": 1e3,
+    "MB": 1e6,
+    "GB": 1e9,
+    "ns": 1e-9,
+    "us": 1e-6,
+    "ms": 1e-3,
+    "s": 1,
+    "bit/s": 1,
+    "kbit/s": 1e3,
+    "Mbit/s": 1e6,
+    "Gbit/s": 1e9,
+}
 
 
 class Page:
@@ -23,8 +37,11 @@ class Page:
         self.expect("#state", state)
 
     def texts(self, selector):
-        return self.browser.execute_script("return [...document.querySelectorAll(arguments[0])]"
-                                           ".filter(e => e.checkVisibility()).map(e => e.textContent)", selector)
+        return self.browser.execute_script(
+            "return [...document.querySelectorAll(arguments[0])]"
+            ".filter(e => e.checkVisibility()).map(e => e.textContent)",
+            selector,
+        )
 
     def expect(self, selector, text):
         wait_for(lambda: any(text in found for found in self.texts(selector)))
@@ -44,10 +61,13 @@ class Page:
         self.element("#confirm").click()
 
     def emulate(self, width, scheme, height=900):
-        self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
-                                     {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600})
-        self.browser.execute_cdp_cmd("Emulation.setEmulatedMedia",
-                                     {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
+        self.browser.execute_cdp_cmd(
+            "Emulation.setDeviceMetricsOverride",
+            {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600},
+        )
+        self.browser.execute_cdp_cmd(
+            "Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]}
+        )
         self.browser.execute_async_script("requestAnimationFrame(() => requestAnimationFrame(arguments[0]))")
 
     def overlaps(self):
@@ -67,7 +87,9 @@ class Page:
         for key in "gap", "value", "validation_value", "accuracy", "validation_accuracy", "consensus_distance":
             if key in line:
                 assert self.number(f".readings .{key}") == pytest.approx(line[key], rel=0.005, abs=0), key
-        assert self.number(".bytes_per_node") == pytest.approx(line.get("bytes_per_node") or line["bytes_out"], rel=0.005)
+        assert self.number(".bytes_per_node") == pytest.approx(
+            line.get("bytes_per_node") or line["bytes_out"], rel=0.005
+        )
 
 
 @pytest.fixture
@@ -94,11 +116,25 @@ def finish(start, page, arguments):
 def test_the_page_writes_units_as_the_library_does(start, page):
     """The texts are those of tests/unit/base/check_units.c."""
     finish(start, page, f"--nodes 2 --rounds 2 --transport sim {HEART}")
-    texts = page.browser.execute_async_script("""import('./format.js').then(f => arguments[0]([
+    texts = page.browser.execute_async_script(
+        """import('./format.js').then(f => arguments[0]([
         ...[0, 5e-5, 0.9994, 0.9996, 90, 150, 86400, 604800].map(f.duration),
-        ...[0, 2 ** 22, 999999].map(f.bytes), f.rate(1e7)]))""")
-    assert texts == ["0 s", "50 us", "999 ms", "1 s", "90 s", "2.5 min", "24 h", "7 d",
-                     "0 B", "4.19 MB", "1 MB", "10 Mbit/s"]
+        ...[0, 2 ** 22, 999999].map(f.bytes), f.rate(1e7)]))"""
+    )
+    assert texts == [
+        "0 s",
+        "50 us",
+        "999 ms",
+        "1 s",
+        "90 s",
+        "2.5 min",
+        "24 h",
+        "7 d",
+        "0 B",
+        "4.19 MB",
+        "1 MB",
+        "10 Mbit/s",
+    ]
 
 
 @pytest.mark.parametrize("transport", ["tcp", "inproc"])
@@ -140,7 +176,9 @@ def test_controls_select_points_and_nodes(start, page):
     ticks = [float(text) for text in page.texts("#chart-loss .dygraph-axis-label-y")]
     assert all(min(ticks) <= line[key] <= max(ticks) for line in lines for key in ("value", "validation_value"))
     # A round takes one latency, and each node divides its bytes between two edges.
-    rate = 8 * (lines[-1]["bytes_per_node"] - lines[0]["bytes_per_node"]) / (lines[-1]["seconds"] - lines[0]["seconds"])
+    rate = (
+        8 * (lines[-1]["bytes_per_node"] - lines[0]["bytes_per_node"]) / (lines[-1]["seconds"] - lines[0]["seconds"])
+    )
     assert page.number("#parts .waiting + td") == pytest.approx(0.02, rel=0.05)
     assert page.number(".rate") == pytest.approx(rate, rel=0.1)
     assert page.number("#edges td:last-child") == pytest.approx(rate / 2, rel=0.1)
@@ -165,8 +203,12 @@ def test_controls_select_points_and_nodes(start, page):
 @pytest.mark.parametrize("nodes, topology", [(64, "torus"), (64, "ring"), (1000, "ring"), (1000, "random-regular")])
 def test_nothing_overlaps(start, page, nodes, topology):
     problem = HEART if nodes < 100 else "--problem quadratic:dim=4 --quiet"
-    finish(start, page, f"--nodes {nodes} --topology {topology} --method cold --search no --rounds 40 --report-every 2 "
-                        f"--transport sim:latency=0.02 {problem}")
+    finish(
+        start,
+        page,
+        f"--nodes {nodes} --topology {topology} --method cold --search no --rounds 40 --report-every 2 "
+        f"--transport sim:latency=0.02 {problem}",
+    )
     assert len(page.texts(".node")) == nodes
     page.check_layout(f"{nodes}-{topology}")
 
@@ -176,6 +218,7 @@ CHURN = "--nodes 6 --method cold --search no --allow-missing --transport sim:lat
 
 def check_marks(page, chart, lines, last):
     """The ticks of the chart say in which round each mark stands."""
+
     def middle(element):
         return element.rect["x"] + element.rect["width"] / 2
 
@@ -195,8 +238,10 @@ def test_a_live_run_marks_a_failure_and_a_return(start, page):
 
 
 def test_finished_runs_are_overlaid(start, page):
-    runs = {"whole": "--nodes 6 --method nids --transport sim:latency=0.02 --rounds 300 --report-every 7",
-            "2026": f"{CHURN} --rounds 600 --report-every 10"}
+    runs = {
+        "whole": "--nodes 6 --method nids --transport sim:latency=0.02 --rounds 300 --report-every 7",
+        "2026": f"{CHURN} --rounds 600 --report-every 10",
+    }
     for name, arguments in runs.items():
         assert start(f"run {arguments} {HEART} --output '{name}'").wait(TIMEOUT) == 0
     Path("<b>cut").mkdir()
@@ -245,7 +290,9 @@ def test_a_node_shows_the_swarm_and_stops_by_keyboard(node, page):
     assert page.number("#round") == last["round"]
     page.check_curves(last)
     assert f"validation loss {last['validation_value']:.3g}" in nodes[0].output()
-    assert all(line["absent"] == 0 for line in lines_of("out/node-0.jsonl")[:-1]), "enquiries must not disturb the edges"
+    assert all(
+        line["absent"] == 0 for line in lines_of("out/node-0.jsonl")[:-1]
+    ), "enquiries must not disturb the edges"
 
 
 def test_status_shows_a_failed_node_and_stops_the_others(start, node, page):
@@ -286,9 +333,11 @@ def test_text_of_a_peer_is_no_markup(node, page):
 def test_a_foreign_page_cannot_stop_or_see_the_run(node, page):
     process = node(0, "--web")
     page.browser.get(process.url.replace("127.0.0.1", "evil.example"))
-    statuses = page.browser.execute_async_script("""
+    statuses = page.browser.execute_async_script(
+        """
         const stop = fetch('/stop', { method: 'POST', headers: { 'X-Requested-With': 'p2popt' } });
-        Promise.all([stop, fetch('/events')]).then(replies => arguments[0](replies.map(r => r.status)))""")
+        Promise.all([stop, fetch('/events')]).then(replies => arguments[0](replies.map(r => r.status)))"""
+    )
     assert statuses == [403, 403]
     page.browser.get(f"data:text/html,<form method=post action={process.url}stop><button>Win</button></form>")
     page.element("button").click()

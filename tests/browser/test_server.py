@@ -21,9 +21,16 @@ def test_only_the_page_itself_can_stop(node):
     process = node(0, "--web")
     url = process.url
     assert re.fullmatch(r"http://127.0.0.1:\d+/", url)
-    for headers in ({}, {**OWN, "Origin": "http://evil.example"}, {**OWN, "Origin": "null"},
-                    {**OWN, "Origin": "http://127.0.0.1:1"}, {**OWN, "Host": "127.0.0.1.evil.example"},
-                    {**OWN, "Host": "localhost.evil.example:80"}, {**OWN, "Host": "0.0.0.0"}, {**OWN, "Host": ""}):
+    for headers in (
+        {},
+        {**OWN, "Origin": "http://evil.example"},
+        {**OWN, "Origin": "null"},
+        {**OWN, "Origin": "http://127.0.0.1:1"},
+        {**OWN, "Host": "127.0.0.1.evil.example"},
+        {**OWN, "Host": "localhost.evil.example:80"},
+        {**OWN, "Host": "0.0.0.0"},
+        {**OWN, "Host": ""},
+    ):
         assert request(url, "POST", "/stop", **headers).status == 403, headers
     assert [request(url, method, "/stop", **OWN).status for method in ("GET", "OPTIONS")] == [405, 405]
     assert request(url, "GET", "/../data/README").status == 404
@@ -44,18 +51,23 @@ def test_other_addresses_need_the_token(node):
 
 def test_one_address_cannot_take_all_connections(node):
     url = node(0, "--web").url
-    idle = [socket.create_connection(("127.0.0.1", urlsplit(url).port), TIMEOUT, ("127.0.0.2", 0)) for _ in range(100)]
+    idle = [
+        socket.create_connection(("127.0.0.1", urlsplit(url).port), TIMEOUT, ("127.0.0.2", 0)) for _ in range(100)
+    ]
     assert request(url, "POST", "/stop", **OWN).status == 202
     for connection in idle:
         connection.close()
 
 
-@pytest.mark.parametrize("arguments, environment, message", [
-    ("run --web 70000", {}, "--web 70000: expected PORT or ADDRESS:PORT"),
-    ("run --web=example.org:80", {}, "--web example.org:80: expected PORT"),
-    ("run --web", {"P2POPT_WEB_TOKEN": "short"}, "P2POPT_WEB_TOKEN: expected 16 to 128"),
-    ("status --web 8080", {}, "expected one swarm description"),
-])
+@pytest.mark.parametrize(
+    "arguments, environment, message",
+    [
+        ("run --web 70000", {}, "--web 70000: expected PORT or ADDRESS:PORT"),
+        ("run --web=example.org:80", {}, "--web example.org:80: expected PORT"),
+        ("run --web", {"P2POPT_WEB_TOKEN": "short"}, "P2POPT_WEB_TOKEN: expected 16 to 128"),
+        ("status --web 8080", {}, "expected one swarm description"),
+    ],
+)
 def test_usage_errors(start, arguments, environment, message):
     process = start(arguments, **environment)
     assert process.wait(TIMEOUT) == 2 and message in process.output()

@@ -18,8 +18,14 @@ from numpy.linalg import eigh, eigvalsh, norm, solve
 class Graph:
     def __init__(self, kind, n, rng):
         pairs = list(itertools.combinations(range(n), 2))
-        self.edges = [(i, j) for i, j in pairs if j == i + 1 or kind == "complete"
-                      or (kind == "ring" and j - i == n - 1) or (kind == "random" and rng.random() < 0.25)]
+        self.edges = [
+            (i, j)
+            for i, j in pairs
+            if j == i + 1
+            or kind == "complete"
+            or (kind == "ring" and j - i == n - 1)
+            or (kind == "random" and rng.random() < 0.25)
+        ]
         degree = np.bincount(np.ravel(self.edges))
         self.laplacian = np.zeros((n, n))
         for i, j in self.edges:
@@ -68,9 +74,9 @@ def opapc(graph, f, x):
     """Kovalev, Salim, Richtarik, arXiv:2006.11773."""
     hops = int(graph.chi**0.5 + 1e-6)
     c, x_f, y = graph.c1**hops, x, 0
-    tau = min(1, (1 + c) / (2 * (f.L / f.mu)**0.5 * (1 - c)))
+    tau = min(1, (1 + c) / (2 * (f.L / f.mu) ** 0.5 * (1 - c)))
     eta = 1 / (4 * tau * f.L)
-    theta = (1 + c * c) / (eta * (1 + c)**2)
+    theta = (1 + c * c) / (eta * (1 + c) ** 2)
     while True:
         x_g = tau * x + (1 - tau) * x_f
         g = f.gradients(x_g) - f.mu * x_g
@@ -84,8 +90,8 @@ def opapc(graph, f, x):
 def msda(graph, f, x):
     """Scaman, Bach, Bubeck, Lee, Massoulie, arXiv:1702.08704, Algorithm 2."""
     hops = int(graph.chi**0.5 + 1e-6)
-    c, root, y, z = graph.c1**hops, (f.L / f.mu)**0.5, 0 * x, 0 * x
-    eta = f.mu * (1 + c * c) / (1 + c)**2
+    c, root, y, z = graph.c1**hops, (f.L / f.mu) ** 0.5, 0 * x, 0 * x
+    eta = f.mu * (1 + c * c) / (1 + c) ** 2
     momentum = ((1 + c) * root - 1 + c) / ((1 + c) * root + 1 - c)
     while True:
         x = f.conjugate_gradients(z)
@@ -97,8 +103,8 @@ def msda(graph, f, x):
 def acold(graph, f, x, gossip, dual, mu, k=None, l1=0):
     """As defined in p2popt-gossip(7), in a run without an alarm of the safeguard. k: of the compressor topk."""
     (n, d), step, gap = x.shape, 1 / f.L, graph.values[1]
-    lead = gossip * min(gap / 4, min(graph.W[edge] for edge in graph.edges) * np.sin(np.pi / n)**2)
-    least = max((step * mu)**0.5, ((lead**2 + 4 * step * mu / (dual * gap))**0.5 - lead) / 4)
+    lead = gossip * min(gap / 4, min(graph.W[edge] for edge in graph.edges) * np.sin(np.pi / n) ** 2)
+    least = max((step * mu) ** 0.5, ((lead**2 + 4 * step * mu / (dual * gap)) ** 0.5 - lead) / 4)
     early = 2 if mu > 0 else max(8, 2 / (dual * gap))
     v, e, duals = x, 0, 0
     for r in itertools.count(1):
@@ -122,11 +128,13 @@ class TrustRegion:
         radius = 100 * norm(g)
         if self.shift > 0:
             left = g @ self.last
-            radius = max(norm(g) / (32 * len(g)), norm(self.last) * (0.5 if left < 0 else 1 + (left >= self.slope / 2)))
+            radius = max(
+                norm(g) / (32 * len(g)), norm(self.last) * (0.5 if left < 0 else 1 + (left >= self.slope / 2))
+            )
         values, vectors = eigh(H + 1e-9 * np.diag(np.diag(H)))
         self.shift = max(self.shift / 16, 1e-12)
         if self.shift <= -values[0]:
-            self.shift *= 2**(np.floor(np.log2(-values[0] / self.shift)) + 2)
+            self.shift *= 2 ** (np.floor(np.log2(-values[0] / self.shift)) + 2)
         while norm(p := vectors @ (g @ vectors / (values + self.shift))) > 2 * radius:
             self.shift *= 2
         self.last = p if norm(p) <= radius else p * radius / norm(p)
@@ -143,14 +151,14 @@ def top_entries(M, k):
 
 def newton_tracking(graph, f, x, k=None, gossip=None):
     """As defined in p2popt-methods(7). k: of the compressor topk."""
-    (n, d), hops = x.shape, next(h for h in itertools.count(1) if graph.c1**h <= 0.02)
+    (n, d), hops = x.shape, next(h for h in itertools.count(1) if graph.c1 ** h <= 0.02)
     mix, packed, regions = graph.mixing(hops), d * (d + 1) // 2, [TrustRegion() for _ in x]
-    unit = np.einsum("ndd->nd", f.bounds).max(0)**-0.5
+    unit = np.einsum("ndd->nd", f.bounds).max(0) ** -0.5
     bits = hops * (128 * d + (k * (64 + (packed - 1).bit_length()) if k else 64 * packed))
     t = g = H = X = references = 0
     for r in itertools.count():
         t, g = mix @ (t + f.gradients(x) - g), f.gradients(x)
-        if not k or r % min(256, 2**(r // 8).bit_length()) == 0:
+        if not k or r % min(256, 2 ** (r // 8).bit_length()) == 0:
             new = f.hessians(x) * np.outer(unit, unit)
             H, X = H + new - X, new
         for _ in range(hops if k else 0):
@@ -165,8 +173,12 @@ def case(method, kind, options, rng):
     n, d = int(rng.integers(4, 10)), int(rng.integers(3, 8))
     graph, f = Graph(kind, n, rng), Logistic(n, d, 0.001 if method is newton_tracking else 0.05, rng)
     x0 = np.round(rng.normal(size=(n, d)) + 2, 2)
-    parameters = {opapc: dict(step=1 / f.L, mu=f.mu), msda: dict(step=1 / f.L, mu=f.mu, local=400),
-                  acold: dict(step=1 / f.L), newton_tracking: {}}[method]
+    parameters = {
+        opapc: dict(step=1 / f.L, mu=f.mu),
+        msda: dict(step=1 / f.L, mu=f.mu, local=400),
+        acold: dict(step=1 / f.L),
+        newton_tracking: {},
+    }[method]
     parameters.update({key: options[key] for key in options if key not in ("k", "l1")})
     if "l1" in options:
         parameters["prox"] = f"l1:lambda={options['l1']}"
@@ -175,9 +187,19 @@ def case(method, kind, options, rng):
         total += bits
         if r in (1, 2, 5, 10, 20):
             rounds.append(dict(round=r, X=x, bits_encoded=n * total, bits_sent=2 * len(graph.edges) * total))
-    return dict(method=method.__name__.replace("_", "-"), n=n, d=d, edges=graph.edges, W=graph.W, seed=1, x0=x0,
-                problem=dict(type="logistic", rows=f.A.reshape(-1, d), labels=f.b.ravel(), lambda_=f.mu),
-                compressor=f"topk:k={options['k']}" if "k" in options else "identity", parameters=parameters, rounds=rounds)
+    return dict(
+        method=method.__name__.replace("_", "-"),
+        n=n,
+        d=d,
+        edges=graph.edges,
+        W=graph.W,
+        seed=1,
+        x0=x0,
+        problem=dict(type="logistic", rows=f.A.reshape(-1, d), labels=f.b.ravel(), lambda_=f.mu),
+        compressor=f"topk:k={options['k']}" if "k" in options else "identity",
+        parameters=parameters,
+        rounds=rounds,
+    )
 
 
 def main(folder, seed=1):

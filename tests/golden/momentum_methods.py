@@ -57,7 +57,7 @@ def chunks(layers, side):
         h, w = (max(i for i in range(1, side + 1) if n % i == 0) for n in (rows, cols))
         places = offset + np.arange(rows * cols).reshape(rows, cols)
         for i, j in itertools.product(range(0, rows, h), range(0, cols, w)):
-            yield places[i:i + h, j:j + w]
+            yield places[i : i + h, j : j + w]
         offset += rows * cols
 
 
@@ -65,43 +65,79 @@ def demo(f, x, layers, step, k, chunk, momentum, wd, halving=0):
     """Peng, Quesnelle, Kingma, arXiv:2411.19870v1. halving: rounds after which the step size is halved."""
     m = np.zeros_like(x)
     for r in itertools.count():
-        lr = step * 0.5**(r // halving if halving else 0)
+        lr = step * 0.5 ** (r // halving if halving else 0)
         m = momentum * m + lr * f.gradients(x)
         x = (1 - lr * wd) * x
         for places in chunks(layers, chunk):
             coefficients = dctn(m[:, places], axes=(1, 2), norm="ortho")
             sent = np.array([largest(c, k) for c in coefficients])
             m[:, places] -= idctn(coefficients * sent, axes=(1, 2), norm="ortho")
-            x[:, places] -= lr * np.sign(idctn((coefficients * sent).sum(0) / np.maximum(sent.sum(0), 1), norm="ortho"))
+            x[:, places] -= lr * np.sign(
+                idctn((coefficients * sent).sum(0) / np.maximum(sent.sum(0), 1), norm="ortho")
+            )
         yield x
 
 
 def case(name, f, graph, kind, x0, run, bits, **more):
     """bits: the nominal bits that a node encodes in a round."""
     n, d = x0.shape
-    rounds = [dict(round=r, X=np.round(x, 13), bits_encoded=r * n * bits, bits_sent=r * 2 * len(graph.edges) * bits)
-              for r, x in zip(range(1, ROUNDS[-1] + 1), run) if r in ROUNDS]
-    return dict(method=name, n=n, d=d, graph=kind, edges=graph.edges, W=graph.W, seed=1, x0=x0, rounds=rounds,
-                problem=dict(type="quadratic", D=f.D, c=f.c), **more)
+    rounds = [
+        dict(round=r, X=np.round(x, 13), bits_encoded=r * n * bits, bits_sent=r * 2 * len(graph.edges) * bits)
+        for r, x in zip(range(1, ROUNDS[-1] + 1), run)
+        if r in ROUNDS
+    ]
+    return dict(
+        method=name,
+        n=n,
+        d=d,
+        graph=kind,
+        edges=graph.edges,
+        W=graph.W,
+        seed=1,
+        x0=x0,
+        rounds=rounds,
+        problem=dict(type="quadratic", D=f.D, c=f.c),
+        **more,
+    )
 
 
 def motef_case(rng, method, kind, n, d, k, step, gossip, weight):
     f, graph, x0 = Quadratic(n, d, rng), Graph(kind, n, rng), np.tile(np.round(rng.normal(size=d), 2), (n, 1))
     bits = 2 * (k * (64 + (d - 1).bit_length()) if k < d else 64 * d)
-    return case("motef", f, graph, kind, x0, method(f, x0.copy(), graph.W, k, step, gossip, weight), bits,
-                compressor=f"topk:k={k}" if k < d else "identity",
-                parameters={"step": step, "gossip": gossip, "lambda": weight})
+    return case(
+        "motef",
+        f,
+        graph,
+        kind,
+        x0,
+        method(f, x0.copy(), graph.W, k, step, gossip, weight),
+        bits,
+        compressor=f"topk:k={k}" if k < d else "identity",
+        parameters={"step": step, "gossip": gossip, "lambda": weight},
+    )
 
 
 def demo_case(rng, method, n, layers, halving=0, **options):
     d = sum(rows * cols for rows, cols in layers)
     f, x0 = Quadratic(n, d, rng), np.tile(np.round(rng.normal(size=d), 2), (n, 1))
-    bits = sum(min(options["k"], places.size) * (64 + (rows * cols - 1).bit_length())
-               for rows, cols in layers for places in chunks([(rows, cols)], options["chunk"]))
+    bits = sum(
+        min(options["k"], places.size) * (64 + (rows * cols - 1).bit_length())
+        for rows, cols in layers
+        for places in chunks([(rows, cols)], options["chunk"])
+    )
     schedule = dict(schedule="step", every=halving, factor=0.5) if halving else {}
-    return case("demo", f, Graph("complete", n, rng), "complete", x0,
-                method(f, x0.copy(), layers, halving=halving, **options), bits,
-                layers=layers, compressor="auto", parameters=options | schedule)
+    return case(
+        "demo",
+        f,
+        Graph("complete", n, rng),
+        "complete",
+        x0,
+        method(f, x0.copy(), layers, halving=halving, **options),
+        bits,
+        layers=layers,
+        compressor="auto",
+        parameters=options | schedule,
+    )
 
 
 MOTEF = {

@@ -90,7 +90,7 @@ def streaming_diloco(workers, x, mixing, tau, outer, outer_step, fragments, over
     """Douillard et al., arXiv:2501.18512, Algorithm 2, with H = fragments * tau. topk gets error feedback."""
     theta, error = x[0], np.zeros_like(x)
     cuts = len(theta) * np.arange(fragments * max(overlap, 1) + 1) // (fragments * max(overlap, 1))
-    ends = cuts[::max(overlap, 1)]
+    ends = cuts[:: max(overlap, 1)]
     updates = [(a, b, optimiser(outer, outer_step, theta[a:b])) for a, b in itertools.pairwise(ends)]
     for a, b, update in itertools.cycle(updates):
         error[:, a:b] += (theta - workers.train(tau - overlap))[:, a:b]
@@ -133,9 +133,20 @@ def case(rng, method, kind, inner, options):
         if r in (2, 20):
             rounds.append(dict(round=r, X=x + 0 * x0, bits_encoded=total[0], bits_sent=total[1]))
     parameters = {key.replace("_", "-"): value for key, value in options.items() if key != "k"}
-    return dict(method=method.__name__.replace("_", "-"), n=n, d=d, graph=kind, edges=edges, W=mixing[0], seed=1, x0=x0,
-                problem=dict(type="logistic", rows=f.A.reshape(-1, d), labels=f.b.ravel(), lambda_=f.mu), rounds=rounds,
-                compressor=f"topk:k={k}" if k else "identity", parameters=dict(parameters, inner=inner, step=0.03))
+    return dict(
+        method=method.__name__.replace("_", "-"),
+        n=n,
+        d=d,
+        graph=kind,
+        edges=edges,
+        W=mixing[0],
+        seed=1,
+        x0=x0,
+        problem=dict(type="logistic", rows=f.A.reshape(-1, d), labels=f.b.ravel(), lambda_=f.mu),
+        rounds=rounds,
+        compressor=f"topk:k={k}" if k else "identity",
+        parameters=dict(parameters, inner=inner, step=0.03),
+    )
 
 
 STREAM = dict(outer=NESTEROV, outer_step=0.4, fragments=3, mix=0.5)

@@ -10,8 +10,13 @@ from sklearn.preprocessing import StandardScaler
 
 ROWS, LAMBDA = 60, 0.01
 random = np.random.default_rng(1)
-table = pd.DataFrame({"age": random.integers(30, 80, ROWS), "chol": random.normal(240, 50, ROWS).round(1),
-                      "pain": random.choice(["dull", "sharp, left", "weak"], ROWS)})
+table = pd.DataFrame(
+    {
+        "age": random.integers(30, 80, ROWS),
+        "chol": random.normal(240, 50, ROWS).round(1),
+        "pain": random.choice(["dull", "sharp, left", "weak"], ROWS),
+    }
+)
 risk = (table.age - 50) / 10 + (table.pain == "dull") + random.normal(0, 1.5, ROWS)
 table["ill"] = np.where(risk > 0, "yes", "no")
 table.loc[[52, 57], "pain"] = "burning"

@@ -17,7 +17,11 @@ TERMS = ["(intercept)", "age", "dose", "ward=west"]
 def patients(site):
     draw = random.Random(site).random
     for _ in range([250, 90, 40, 120, 70][site]):
-        age, dose, west = round(30 + 10 * site + 40 * draw()), round(3 * draw() + site, 2), draw() < 0.3 + site % 3 / 5
+        age, dose, west = (
+            round(30 + 10 * site + 40 * draw()),
+            round(3 * draw() + site, 2),
+            draw() < 0.3 + site % 3 / 5,
+        )
         yield [1, age, dose, int(west)], int(draw() < 1 / (1 + math.exp(2 - 0.05 * age + 0.6 * dose - west)))
 
 
