@@ -24,7 +24,7 @@ if [ "$1" = --inside ]; then
     ip link set lo up mtu 1500
     tc qdisc add dev lo root tbf rate 10mbit burst 5kb latency 4s
     for compressor; do
-        for turn in 1 2 3; do
+        for _ in 1 2 3; do
             run --compressor "$compressor" --json | number rounds_per_second
         done | sort -n | tail -n 1
     done

@@ -5,7 +5,7 @@
 # Usage: [P2POPT=PATH] [RATE=9.6kbit] bench/slow-links.sh [OPTION OF INIT]...
 set -eu
 p2popt=${P2POPT:-p2popt} rate=${RATE:-9.6kbit} space=p2popt-slow-$$ work=$(mktemp -d)
-ranks="0 1 2 3 4 5 6 7" hosts= pids= status=0
+ranks="0 1 2 3 4 5 6 7" hosts='' pids='' status=0
 
 finish() {
     kill $pids 2>/dev/null || :

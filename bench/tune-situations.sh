@@ -9,8 +9,16 @@
 pattern=${1:-*} status=0
 set -f
 
-slow=latency=100ms,bandwidth=56kbps far=latency=30ms,bandwidth=10Mbps fast=latency=200us,bandwidth=1Gbps
-straggler=slow=10 faults=$far,churn=12,churn-every=5,churn-for=3 line=latency=100ms,line=56kbps
+links_of() {
+    case $1 in
+    slow) echo latency=100ms,bandwidth=56kbps ;;
+    far) echo latency=30ms,bandwidth=10Mbps ;;
+    fast) echo latency=200us,bandwidth=1Gbps ;;
+    straggler) echo slow=10 ;;
+    faults) echo "$(links_of far),churn=12,churn-every=5,churn-for=3" ;;
+    line) echo latency=100ms,line=56kbps ;;
+    esac
+}
 
 # best FIELD JSON: a field of the best trial.
 best() { echo "$2" | sed -n 's/.*"best":{\([^}]*\)}.*/,\1/p' | sed -En "s/.*,\"$1\":(\"([^\"]*)\"|([^,\"]+)).*/\2\3/p"; }
@@ -19,9 +27,9 @@ seconds() { best seconds "$1" | awk '{ printf "%.3g", $1 }'; }
 # compare NAME NETWORKS PROBLEM SETTING
 compare() {
     for network in $2; do
+        # shellcheck disable=SC2254 # The pattern may have wildcards.
         case $1/$network in $pattern) ;; *) continue ;; esac
-        eval "links=\$$network"
-        tune="$P2POPT tune --quiet --json --nodes 8 --transport sim:cpu=1,$links $3"
+        tune="$P2POPT tune --quiet --json --nodes 8 --transport sim:cpu=1,$(links_of "$network") $3"
         manual=$(seconds "$($tune $4 --search no --trials 1 2>/dev/null)")
         found=$($tune --seconds "$BUDGET" 2>/dev/null)
         verdict=ok

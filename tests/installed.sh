@@ -2,7 +2,7 @@
 # A private installation has what a C programmer expects: manual pages, a package for CMake, and the examples.
 . "$SRCDIR/tests/swarm_lib.sh"
 root=$work/root
-make_in_build() { MAKEFLAGS= make -s -C "$BUILDDIR" "$1" DESTDIR="$root"; }
+make_in_build() { MAKEFLAGS='' make -s -C "$BUILDDIR" "$1" DESTDIR="$root"; }
 check "make install succeeds" make_in_build install
 folder_of() { dirname "$(find "$root" -name "$1")"; }
 man3=$(folder_of libp2popt.3) examples=$(folder_of sensors.c) package=$(folder_of p2popt-config.cmake)
@@ -44,7 +44,7 @@ has_all_examples() { (cd "$SRCDIR/examples" && find . -name '*.[ch]' -o -name '*
 check "all examples in C and C++ are installed" has_all_examples
 builds_with_cmake() {
     cp -R "$examples" project && cmake -S project -B project/build -DCMAKE_PREFIX_PATH="${package%/lib*}" &&
-        MAKEFLAGS= cmake --build project/build && env -u LD_LIBRARY_PATH project/build/embed >embed.out &&
+        MAKEFLAGS='' cmake --build project/build && env -u LD_LIBRARY_PATH project/build/embed >embed.out &&
         said embed.out "3.000000000 3.000000000 5.000000000" && ldd project/build/embed | grep -F "$root"
 }
 needs cmake "a project with CMake builds the installed examples, and one runs" builds_with_cmake

@@ -5,7 +5,7 @@
 # pkg-config finds no other package than p2popt here.
 mkdir packages && cp "$BUILDDIR/p2popt.pc" packages/
 flags_of() {
-    PKG_CONFIG_PATH= PKG_CONFIG_LIBDIR=$work/packages pkg-config --define-variable=includedir="$SRCDIR/include" \
+    PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$work/packages pkg-config --define-variable=includedir="$SRCDIR/include" \
         --define-variable=libdir="$BUILDDIR/.libs" "$@" p2popt
 }
 compiles() {

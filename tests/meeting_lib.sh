@@ -1,4 +1,5 @@
 # Sites that meet with tickets. Sourced after swarm_lib.sh and sites_lib.sh. Site RANK works in the folder RANK.
+# shellcheck shell=sh disable=SC2154 # It shares variables with the script that sources it.
 
 # pooled_fit SITES write, or pooled_fit SITES check COEFFICIENTS.CSV
 pooled_fit() { SITES=$1 python3 "$SRCDIR/tests/swarm/sites/pooled_fit.py" "$2" "${3-}"; }

@@ -2,6 +2,7 @@
 #
 # The host "public" is 198.51.100.1. The sites 0, 1 and 3 have the same private address, each behind its own NAT. The
 # router of site 2 forwards nothing. It has an HTTP proxy that allows only port 443, and a SOCKS5 proxy.
+# shellcheck shell=sh disable=SC2034,SC2154 # It shares variables with the script that sources it.
 relay=198.51.100.1:443
 http_gate=http://192.168.1.1:3128
 socks_gate=socks5://site:secret@192.168.1.1:1080

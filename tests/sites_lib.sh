@@ -1,5 +1,6 @@
 # Sites as processes. Sourced after swarm_lib.sh. Each test has its own folder and swarm.
 # With FAULTS=long, faults have their real length, and timeouts their defaults.
+# shellcheck shell=sh disable=SC2034,SC2154 # It shares variables with the script that sources it.
 
 # scaled SHORT LONG: print one of them.
 scaled() { if [ "${FAULTS-}" = long ]; then echo "$2"; else echo "$1"; fi; }
@@ -7,7 +8,7 @@ scaled() { if [ "${FAULTS-}" = long ]; then echo "$2"; else echo "$1"; fi; }
 # describe FOLDER [OPTION]...: end the sites of the last test, and make a swarm of three.
 describe() {
     [ -z "$sites" ] || { kill -9 $sites; wait $sites; } 2>/dev/null
-    sites= started=
+    sites='' started=''
     mkdir "$work/$1" && cd "$work/$1" && shift || return 1
     "$P2POPT" init --nodes 3 --output . --topology ring --method cold --problem quadratic:dim=8 --rounds 4000000000 \
         --report-every 20 --round-timeout "$(scaled 2 10)" "$@" >hints
@@ -49,7 +50,7 @@ succeeds() {
         is "$status" 0 "status of site $rank" || show_logs || return 1
         entries results/node-$rank.npy | paste - optimum | awk 'NF != 2 || ($1 - $2) ^ 2 > 1e-10 { print; exit 1 }' || return 1
     done
-    sites= started=
+    sites='' started=''
 }
 
 skip() { n=$((n + 1)) && echo "ok $n - $1 # SKIP $2"; }

@@ -1,8 +1,11 @@
 # For tests that run swarms: TAP, a private folder, waiting for conditions. Sourced by scripts of `make check`.
+# shellcheck shell=sh disable=SC2034 # It shares variables with the script that sources it.
 work=$(mktemp -d "${TMPDIR:-/tmp}/p2popt-test-XXXXXX") || exit 99
 # The output must not depend on the speed of the machine.
 export P2POPT_PROGRESS=never
 started=
+# Functions that start a site set pidRANK by eval.
+pid0='' pid1='' pid2='' pid3='' pid5=''
 # Whatever a test started is ended, by its number.
 finish() {
     for pid in $started; do

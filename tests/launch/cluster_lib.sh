@@ -1,5 +1,6 @@
 # A cluster of the machines n1, n2 and n3, and the machine head, on which the script continues. Source this file first.
 # The script starts again in its own namespaces. All its processes, mounts and networks therefore end with it.
+# shellcheck shell=sh disable=SC2154 # It shares variables with the script that sources it.
 isolate="unshare --net --uts --mount --pid --fork --mount-proc --kill-child"
 if [ -z "${P2POPT_TEST_CLUSTER-}" ]; then
     for program in $needs ip; do
@@ -14,7 +15,7 @@ fi
 . "$SRCDIR/tests/swarm_lib.sh"
 . "$SRCDIR/tests/launch/launch_lib.sh"
 # Clusters often have a proxy for the internet, which ranks must ignore.
-export https_proxy=http://198.51.100.1:9 no_proxy= NO_PROXY=
+export https_proxy=http://198.51.100.1:9 no_proxy='' NO_PROXY=''
 
 make_cluster() {
     hostname head && mount -t tmpfs tmpfs /run && ip link set lo up && ip link add lan type bridge &&

@@ -1,4 +1,5 @@
 # For tests of launchers. Sourced after swarm_lib.sh.
+# shellcheck shell=sh disable=SC2034,SC2154 # It shares variables with the script that sources it.
 unset $(env | sed -n 's/^\(\(SLURM\|PMIX\|PMI\|OMPI\|MASTER\)_[A-Z_0-9]*\|RANK\|WORLD_SIZE\|JOB_COMPLETION_INDEX\)=.*/\1/p')
 mkdir bin && ln -s "$P2POPT" bin && export PATH="$work/bin:$PATH" || exit 99
 

@@ -37,11 +37,10 @@ kubernetes() {
     set -- $(field name)
     is "$(variable P2POPT_MEET)" "$2-0.$1:5600" address && is "$(field subdomain) $(field job-name)" "$1 $2" names &&
         said "$job" "name: P2POPT_SECRET" || return 1
-    pods=
+    pods='' pod=$(echo $(field command) $(field args) | tr -d '[],"')
     for index in $(seq 0 $(($(field completions) - 1))); do
         https_proxy=http://127.0.0.1:9 JOB_COMPLETION_INDEX=$index P2POPT_MEET=$meet P2POPT_SECRET=$secret \
-            P2POPT_NODES=$(variable P2POPT_NODES) $(echo $(field command) $(field args) | tr -d '[],"') \
-            >"$index.log" 2>&1 &
+            P2POPT_NODES=$(variable P2POPT_NODES) $pod >"$index.log" 2>&1 &
         pods="$pods $!" started="$started $!"
     done
     end_with 0 $pods && is_optimal model/model.json && is "$(cat 1.log 2.log)" "" "the output of the other ranks"

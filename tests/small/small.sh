@@ -17,7 +17,7 @@ for name in libzmq libsodium; do
         "$(pkg-config --libs $name)" >packages/$name.pc
 done
 configures() {
-    mkdir -p tree && (cd tree && PKG_CONFIG_PATH= PKG_CONFIG_LIBDIR=$work/packages "$SRCDIR/configure" -C -n "$@") >out 2>&1
+    mkdir -p tree && (cd tree && PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$work/packages "$SRCDIR/configure" -C -n "$@") >out 2>&1
 }
 names_all_missing() {
     ! configures && said out "libopenblas-dev, or configure with --without-blas" "liblapacke-dev, or configure with --without-blas" \
@@ -63,7 +63,7 @@ check "no file of the tool is installed" has_no_tool
 localises() {
     mkdir robots && "$SRCDIR/tests/page-checks/extract-code" "$man7/p2popt-build.7" CMakeLists.txt >robots/CMakeLists.txt &&
         "$SRCDIR/tests/page-checks/extract-code" "$man7/p2popt-local.7" examples/localise.c >robots/localise.c &&
-        cmake -S robots -B robots/build -DCMAKE_PREFIX_PATH="${lib%/lib*}" && MAKEFLAGS= cmake --build robots/build &&
+        cmake -S robots -B robots/build -DCMAKE_PREFIX_PATH="${lib%/lib*}" && MAKEFLAGS='' cmake --build robots/build &&
         env -u LD_LIBRARY_PATH ldd robots/build/localise | grep -F "$root" &&
         env -u LD_LIBRARY_PATH robots/build/localise >positions && awk -f "$SRCDIR/tests/small/robot_positions.awk" positions
 }

@@ -34,7 +34,8 @@ keys() {
 table() { "$P2POPT" status "node-$1" | tr -s ' ' | grep -q "$2"; }
 told() { wait_for 60 table "$1" "$2" || { "$P2POPT" status "node-$1"; cat "$1.err"; return 1; }; }
 round() { "$P2POPT" status --json node-1 | "$BUILDDIR/json_value" round; }
-goes_on() { before=$(round) && wait_for 60 eval '[ "$(round)" -gt "$before" ]'; }
+is_beyond() { [ "$(round)" -gt "$1" ]; }
+goes_on() { before=$(round) && wait_for 60 is_beyond "$before"; }
 
 # The first node that has met its neighbours ends. The others may then wait for it.
 incomplete() {

@@ -87,7 +87,7 @@ sed -i 's/^tolerance:.*/tolerance: 0/' short.yaml
 
 full() {
     mkdir full && ln -s /dev/full full/node-0.jsonl.part && ended --output full || return 1
-    is "$status" 1 status && said 0.err "full/node-0.jsonl: " && is "$(ls full | xargs)" "model.json node-0.npy" files
+    is "$status" 1 status && said 0.err "full/node-0.jsonl: " && is "$(cd full && echo *)" "model.json node-0.npy" files
 }
 check "a progress file that does not fit on the disk does not cost the solution" full
 occupied() {

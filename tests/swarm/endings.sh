@@ -31,10 +31,11 @@ check "a site waits if all its neighbours have left" last_site
 
 # neighbours_die COMMAND...: the neighbours stand still before the request, and die after it.
 neighbours_die() {
-    local_swarm "die-$1" --round-timeout 60 && all_sites && kill -STOP $pid1 $pid2 && eval "$@" &&
+    local_swarm "die-$1" --round-timeout 60 && all_sites && kill -STOP $pid1 $pid2 && "$@" &&
         kill -KILL $pid1 $pid2 && ends $pid0 60 && is "$status" 0 status && test -s results/model.json
 }
-check "a site that leaves ends although its last neighbours die" neighbours_die kill -TERM '$pid0'
+end_first() { kill -TERM $pid0; }
+check "a site that leaves ends although its last neighbours die" neighbours_die end_first
 stop_first() { "$P2POPT" stop control-0 && logs 0 "has asked the swarm to stop"; }
 check "so does a site that was stopped" neighbours_die stop_first
 

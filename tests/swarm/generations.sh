@@ -3,6 +3,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 . "$SRCDIR/tests/sites_lib.sh"
 . "$SRCDIR/tests/meeting_lib.sh"
+pidnew='' # `start` sets it
 
 pooled_fit 5 write || exit 99
 

@@ -82,7 +82,7 @@ all_hear_all() {
     for rank in 0 1 2; do
         eval "ends \$pid$rank 120" && is "$status" 0 "status of site $rank" && said $rank.log "2 of 2 neighbours" || return 1
     done
-    sites= started=
+    sites='' started=''
 }
 slow_receiver() {
     slow_end r1 lan --host relay://$relay && behind_nat 0 && behind_nat 1 && behind https_proxy=$http_gate && all_hear_all

@@ -31,7 +31,7 @@ node() { # RANK [OPTION]...
 }
 # swarm [OPTION]...: only site 1 gets these options, and all sites get $all. $ends has their statuses.
 swarm() {
-    pids= ends=
+    pids='' ends=''
     for i in $(seq 0 $((nodes - 1))); do
         if [ $i = 1 ]; then node $i $all "$@"; else node $i $all; fi >$i.out 2>$i.err &
         pids="$pids $!"

@@ -28,7 +28,7 @@ describe() {
 }
 # start OPTION...: runs all nodes, and sets $ends to their statuses. The node $doomed is killed after two rounds.
 start() {
-    pids= ends=
+    pids='' ends=''
     for i in $(seq 0 $((nodes - 1))); do
         [ $i != "${doomed-}" ] || set -- "$@" --kill-after 2
         (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --certificate ../s/node-$i.cert_secret \

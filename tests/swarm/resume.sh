@@ -134,7 +134,7 @@ saved() {
     rm -rf saved && run $common --transport sim --rounds 30 --checkpoint saved --checkpoint-every 20 >saved.json &&
         [ "$(round_of saved/node-2.checkpoint)" = 30 ] && [ "$(round_of saved/node-2.checkpoint.previous)" = 20 ]
 }
-resumed() { run $common --transport sim --rounds 40 --checkpoint saved --resume --output resumed "$@" >resumed.json 2>resumed.err; }
+resumed() { run $common --transport sim --rounds 40 --checkpoint saved --resume --output resumed >resumed.json 2>resumed.err; }
 damaged() {
     saved && whole straight $common --transport sim && truncate -s 500 saved/node-2.checkpoint && resumed &&
         said resumed.err "saved/node-2.checkpoint: offset 500: the file ends here" &&

@@ -25,7 +25,7 @@ swarm() {
         --data "csv:label=ill,missing=${missing:-mean},scale=standard,${columns:-skip=patient}:mine.csv" >hints || return 1
     shift
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
-    pids= ends=
+    pids='' ends=''
     for i in 0 1 2; do
         (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out "$@") >$i.out 2>$i.err &
         pids="$pids $!"

@@ -3,6 +3,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 . "$SRCDIR/tests/sites_lib.sh"
 . "$SRCDIR/tests/meeting_lib.sh"
+pidflood='' pidweb='' # `start` sets them
 
 pooled_fit 3 write || exit 99
 here="--host 127.0.0.1" via=
@@ -167,7 +168,7 @@ check "a y that was typed before a question approves nobody" typed_ahead
 
 hangup() {
     set -- --allow-unmasked --allow-missing
-    scene hangup && via=nohup && invite --nodes 3 $here --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
+    scene hangup && via='nohup' && invite --nodes 3 $here --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
         --report-every 50 "$@" && join 1 1 "$@" && join 2 2 --follow "$@" && together &&
         kill -HUP $pid1 $pid2 && together 3 && p2popt stop 0/mine-model/control && exits 0 0 && exits 1 0 && exits 2 0 &&
         is "$(grep -h '^stopped after round' tickets 1.log 2.log | cut -d: -f1 | uniq -c | awk '{ print $1 }')" 3 "equal ends"

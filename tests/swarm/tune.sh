@@ -37,14 +37,18 @@ tolerance() {
 check "--tuned ends at the tolerance after the promised seconds" tolerance
 
 # best NETWORK OPTION...
-best() { tune --quiet --transport "sim:$@"; }
+best() { network=$1 && shift && tune --quiet --transport "sim:$network" "$@"; }
 links() {
     set -- --nodes 8 --problem consensus:dim=200 --gap 1e-3
     best latency=0.1,line=1e9 "$@" >far.out && said far.out "--topology complete" "--compressor identity" &&
         best latency=0.001,line=1e4 "$@" >thin.out && ! grep -e "complete.*identity" thin.out
 }
 check "the answer depends on the links" links
-first() { tune --trials 1 --json --nodes 5 --problem quadratic:dim=500 --method gd --transport "sim:$@" >first.json && best_of first seconds; }
+first() {
+    network=$1 && shift
+    tune --trials 1 --json --nodes 5 --problem quadratic:dim=500 --method gd --transport "sim:$network" "$@" >first.json &&
+        best_of first seconds
+}
 shared() { below "$(first bandwidth=3000)" "$(first line=1e4)" && below "$(first line=1e4)" "$(first bandwidth=2200)"; }
 check "four connections share the line of a node" shared
 headers() { set -- --nodes 2 --problem quadratic:dim=2 && below "$(first bandwidth=4000 "$@")" "$(first line=1e4 "$@")"; }

@@ -17,7 +17,7 @@ root=$work/root
 # The new system has a shell and the C and C++ libraries, and nothing else of Debian.
 make_system() {
     mkdir -p "$root/usr/lib" "$root/usr/lib64" "$root/usr/bin" "$root/proc" "$root/dev" "$root/etc" "$root$FRAMEWORKS" &&
-        ln -s usr/lib usr/lib64 usr/bin "$root" && mkdir -m 1777 -p "$root/tmp" "$root/guest" && chmod 1777 "$root/tmp" &&
+        ln -s usr/lib usr/lib64 usr/bin "$root" && mkdir -p "$root/tmp" "$root/guest" && chmod 1777 "$root/tmp" "$root/guest" &&
         cp /etc/passwd /etc/hosts "$root/etc" && cp /bin/dash "$root/bin/sh" &&
         cp "$wheels"/*.whl "$SRCDIR/tests/wheel/use_package.py" "$root/guest" || return 1
     dpkg-query --listfiles libc6 libgcc-s1 libstdc++6 zlib1g | grep '\.so' | grep -v 'gconv\|gdb' | while read -r file; do
