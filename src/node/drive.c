@@ -82,7 +82,9 @@ count_helpers(const p2pi_driver *self, const p2p_node_config *config, size_t deg
 {
     const size_t threads = p2pi_swarm_threads(config->swarm, config->rank, config->threads);
 
-    return self->limits.longest < HELPED_MIN || degree == 0 ? 0 : (threads < 2 * degree ? threads : 2 * degree) - 1;
+    if (self->limits.longest < HELPED_MIN || degree == 0)
+        return 0;
+    return (threads < 2 * degree ? threads : 2 * degree) - 1;
 }
 
 p2p_status
@@ -158,7 +160,7 @@ milliseconds_to_wait(const p2pi_machine *machine, double age)
     if (!state.listens)
         return WAIT_RUNNING;
     left = ceil((p2pi_machine_due(machine) - p2pi_clock()) * 1000);
-    return left < 1 ? 1 : left > WAIT_RUNNING ? WAIT_RUNNING : (int)left;
+    return (int)fmax(1, fmin(left, WAIT_RUNNING));
 }
 
 static int
@@ -298,7 +300,9 @@ p2pi_drive_step(p2pi_driver *self, int max_wait, int *due)
         return P2P_EVENT_GRADIENT;
     *due = milliseconds_to_wait(self->machine, now - self->started);
     if (!worked || p2pi_machine_look(self->machine).listens) {
-        got = receive(self, worked ? 0 : max_wait < *due ? max_wait : *due);
+        const int wait = max_wait < *due ? max_wait : *due;
+
+        got = receive(self, worked ? 0 : wait);
         attend(self, got);
     }
     return outcome(self, worked || got);

@@ -48,7 +48,9 @@ work_in_background(void *node)
 
     if (self->pending != before)
         p2pi_os_event_set(&self->news);
-    return kind == P2P_EVENT_END ? -1 : kind == P2P_EVENT_WAIT ? due : 0;
+    if (kind == P2P_EVENT_END)
+        return -1;
+    return kind == P2P_EVENT_WAIT ? due : 0;
 }
 
 p2p_status

@@ -55,20 +55,19 @@ p2p_status
 p2pi_site_limits_refuse_idle(const p2p_node_config *config)
 {
     const char *shard = config->swarm->values.shard.s;
-    const char *given = config->allow_rare != NULL ? "allow-rare"
-                        : config->limits != NULL   ? "limits"
-                        : config->record != NULL   ? "record"
-                                                   : NULL;
-    const char *value = config->allow_rare != NULL ? config->allow_rare
-                        : config->limits != NULL   ? config->limits
-                                                   : config->record;
+    const char *const names[] = { "allow-rare", "limits", "record" };
+    const char *const values[] = { config->allow_rare, config->limits, config->record };
+    size_t i = 0;
 
-    if (given == NULL)
+    while (i < sizeof values / sizeof *values && values[i] == NULL)
+        i++;
+    if (i == sizeof values / sizeof *values)
         return P2P_OK;
     if (config->problem != NULL)
         return p2p_fail(P2P_EINVAL, "%s=%.40s does nothing with the problem of a program: expected an own table",
-                        given, value);
-    return p2p_fail(P2P_EINVAL, "%s=%.40s does nothing with shard=%s: expected shard own", given, value, shard);
+                        names[i], values[i]);
+    return p2p_fail(P2P_EINVAL, "%s=%.40s does nothing with shard=%s: expected shard own", names[i], values[i],
+                    shard);
 }
 
 /* ---- the table */

@@ -72,7 +72,9 @@ p2pi_swarm_relay_between(const p2p_swarm *swarm, size_t i, size_t j)
 
     if (!p2pi_endpoint_is_outbound(lower) || !p2pi_endpoint_is_outbound(higher))
         return NULL;
-    return p2pi_endpoint_is_relay(lower) ? lower : p2pi_endpoint_is_relay(higher) ? higher : NULL;
+    if (p2pi_endpoint_is_relay(lower))
+        return lower;
+    return p2pi_endpoint_is_relay(higher) ? higher : NULL;
 }
 
 static p2p_status

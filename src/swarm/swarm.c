@@ -22,6 +22,7 @@
 #include "swarm/tolerate.h"
 #include "transport/endpoint.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -246,7 +247,9 @@ follow(p2p_swarm *self, const char *key, const char *value)
 {
     const size_t i = (size_t)(find(key) - keys);
 
-    return self->given[i] ? P2P_OK : store(self, i, value[0] != '\0' ? value : keys[i].value);
+    if (self->given[i])
+        return P2P_OK;
+    return store(self, i, value[0] != '\0' ? value : keys[i].value);
 }
 
 static p2p_text
@@ -282,7 +285,7 @@ follow_rounds(p2p_swarm *self)
     const int64_t every = self->values.rounds / 100;
     char text[32];
 
-    snprintf(text, sizeof text, "%d", every < 1 ? 1 : every > 100 ? 100 : (int)every);
+    snprintf(text, sizeof text, "%d", (int)fmax(1, fmin((double)every, 100)));
     return follow(self, "report-every", text);
 }
 

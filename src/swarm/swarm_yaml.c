@@ -94,18 +94,18 @@ read_node(reading *r)
 {
     char endpoint[P2P_TEXT_MAX] = "", key[P2P_TEXT_MAX] = "", signing[P2P_TEXT_MAX] = "";
     char site[P2P_TEXT_MAX] = "";
+    const char *const names[] = { "name", "endpoint", "key", "signing-key" };
+    char *const texts[] = { site, endpoint, key, signing };
     unsigned line = line_of(r);
     p2p_status st;
 
     while ((st = next(r)) == P2P_OK && r->event.type != YAML_MAPPING_END_EVENT) {
         const char *name = scalar(r);
-        char *into = name == NULL                       ? NULL
-                     : strcmp(name, "name") == 0        ? site
-                     : strcmp(name, "endpoint") == 0    ? endpoint
-                     : strcmp(name, "key") == 0         ? key
-                     : strcmp(name, "signing-key") == 0 ? signing
-                                                        : NULL;
+        char *into = NULL;
 
+        for (size_t i = 0; name != NULL && i < sizeof names / sizeof *names; i++)
+            if (strcmp(name, names[i]) == 0)
+                into = texts[i];
         if (into == NULL)
             return p2p_fail(
                 P2P_EPARSE, "%s:%u: node %zu: key \"%.40s\": unknown; allowed: name, endpoint, key, signing-key%s",

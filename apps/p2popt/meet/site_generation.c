@@ -54,15 +54,14 @@ site_generation_read(site_meeting *site)
 static void
 check_options(const site_meeting *site)
 {
-    const char *given = site->output != NULL         ? "output"
-                        : site->meeting.name != NULL ? "name"
-                        : site->meeting.host != NULL ? "host"
-                        : site->node.site.dry_run    ? "dry-run"
-                                                     : NULL;
+    const char *const names[] = { "output", "name", "host", "dry-run" };
+    const int given[] = { site->output != NULL, site->meeting.name != NULL, site->meeting.host != NULL,
+                          site->node.site.dry_run };
 
-    if (given != NULL)
-        exit(command_usage_error(site->cmd, "--%s does nothing with --into, which continues the site of its folder",
-                                 given));
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (given[i])
+            exit(command_usage_error(
+                site->cmd, "--%s does nothing with --into, which continues the site of its folder", names[i]));
 }
 
 void

@@ -287,7 +287,9 @@ run_conclude(local_run *run, p2p_status st, double seconds)
         exclude_absent_nodes(run);
     if (st == P2P_OK && !solved && run_has_processes(&run->request) && end != P2P_END_STOPPED)
         st = p2p_fail(P2P_EREFUSED, "no node has finished the run%s", run->first_loss);
-    run->end = st != P2P_OK ? P2P_END_FAILED : solved ? end : P2P_END_STOPPED;
+    run->end = P2P_END_FAILED;
+    if (st == P2P_OK)
+        run->end = solved ? end : P2P_END_STOPPED;
     keep_failed_curve(run);
     if (st != P2P_OK)
         dashboard_log(run->page.board, 0, NO_RANK, p2p_last_error());

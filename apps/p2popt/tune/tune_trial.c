@@ -154,7 +154,9 @@ end_of_error(p2p_status st)
 {
     if (st == P2P_EINVAL || st == P2P_EPARSE || st == P2P_ENOTSUP)
         return TRIAL_REFUSED;
-    return st == P2P_EDIVERGED ? TRIAL_DIVERGED : st == P2P_ETIMEDOUT ? TRIAL_SILENT : TRIAL_FAILED;
+    if (st == P2P_EDIVERGED)
+        return TRIAL_DIVERGED;
+    return st == P2P_ETIMEDOUT ? TRIAL_SILENT : TRIAL_FAILED;
 }
 
 p2p_status

@@ -241,7 +241,9 @@ tuner_search(tuner *self)
         prefer_numbers(self);
     }
     progress_end();
-    return st != P2P_OK ? st : self->status != P2P_OK ? self->status : check_refusals(self);
+    if (st != P2P_OK)
+        return st;
+    return self->status != P2P_OK ? self->status : check_refusals(self);
 }
 
 /* The aggregator is not searched: a rule that is fast under one attack may fail under another. */

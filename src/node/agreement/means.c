@@ -98,7 +98,9 @@ current(const p2pi_means *self, size_t rank)
     const contribution *same = &self->of[2 * rank + self->number % 2],
                        *other = &self->of[2 * rank + 1 - self->number % 2];
 
-    return same->number >= self->number ? same : other->number > self->number ? other : NULL;
+    if (same->number >= self->number)
+        return same;
+    return other->number > self->number ? other : NULL;
 }
 
 int

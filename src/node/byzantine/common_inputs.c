@@ -199,10 +199,12 @@ close_wave(p2pi_common_inputs *self)
 
     for (size_t s = 0; s < self->nodes && st == P2P_OK; s++) {
         self->sites[s].is_late |= self->wave > 0 && post_of(self, s, self->wave) == NULL;
-        self->outgoing[s] = self->wave == 0 ? close_inputs(self, s)
-                            : kind == VOTE  ? close_votes(self, s)
-                            : kind == ECHO  ? close_echoes(self, s, phase)
-                                            : close_king(self, s, phase);
+        if (self->wave == 0)
+            self->outgoing[s] = close_inputs(self, s);
+        else if (kind == VOTE)
+            self->outgoing[s] = close_votes(self, s);
+        else
+            self->outgoing[s] = kind == ECHO ? close_echoes(self, s, phase) : close_king(self, s, phase);
         st = self->wave == 1 ? post_copy(self, s) : P2P_OK;
     }
     self->began = self->node->now;

@@ -168,7 +168,9 @@ search_with_evidence(const p2pi_link_state *self, uint32_t *reached, uint32_t *q
 static uint32_t
 leaver_of(const p2pi_edge *edge)
 {
-    return edge->left == 0 ? P2PI_NEVER : edge->left == 1 ? edge->low : edge->high;
+    if (edge->left == 0)
+        return P2PI_NEVER;
+    return edge->left == 1 ? edge->low : edge->high;
 }
 
 /* With f > 0, only the bye of a node proves that it has left. */
@@ -290,7 +292,7 @@ void
 p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
 {
     const uint32_t peer = self->node->near.peers[i];
-    const int left = !p2pi_has_left(self->node, i) ? 0 : peer < self->node->rank ? 1 : 2;
+    const int side = peer < self->node->rank ? 1 : 2, left = p2pi_has_left(self->node, i) ? side : 0;
     record *r = record_of(self, self->node->rank, peer);
 
     if (r == NULL)

@@ -12,6 +12,7 @@ p2pi_machine_state
 p2pi_machine_look(const p2pi_machine *self)
 {
     const int is_byzantine = self->given.attack != NULL;
+    const char *no_message = self->end.status != P2P_OK ? "no memory" : "";
 
     return (p2pi_machine_state){
         .rank = self->node.rank,
@@ -23,9 +24,7 @@ p2pi_machine_look(const p2pi_machine *self)
             self->given.role == NULL ? self->given.filter.ready != NULL : is_byzantine && self->setup.board != NULL,
         .end = self->end.reason,
         .status = self->end.status,
-        .message = self->end.message != NULL    ? self->end.message
-                   : self->end.status != P2P_OK ? "no memory"
-                                                : "",
+        .message = self->end.message != NULL ? self->end.message : no_message,
     };
 }
 

@@ -195,7 +195,9 @@ message_for(const p2pi_column_statistics *self, size_t i)
     static const payload request;
     const int is_parent = i == p2pi_tree_parent(self->node);
 
-    return self->accepted ? &self->result : is_parent && self->sum.arena != NULL ? &self->sum : &request;
+    if (self->accepted)
+        return &self->result;
+    return is_parent && self->sum.arena != NULL ? &self->sum : &request;
 }
 
 /* Returns 0 if the link has not taken the message. */

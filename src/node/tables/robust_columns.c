@@ -125,9 +125,9 @@ combine(p2pi_robust_columns *self, p2pi_robust_result *out)
         if (sites.of[rank] != NULL &&
             p2pi_profile_compare(usual, "the swarm", sites.of[rank], name_of(rank).s) != P2P_OK)
             leave_out(self, &sites, rank);
-        out->rows[rank] = sites.of[rank] == NULL              ? 0
-                          : sites.of[rank]->rows < UINT32_MAX ? (size_t)sites.of[rank]->rows
-                                                              : UINT32_MAX;
+        out->rows[rank] = 0;
+        if (sites.of[rank] != NULL)
+            out->rows[rank] = sites.of[rank]->rows < UINT32_MAX ? (size_t)sites.of[rank]->rows : UINT32_MAX;
     }
     if ((st = p2pi_profiles_confirm(result, &sites, usual, self->arena)) != P2P_OK)
         return st;

@@ -426,10 +426,11 @@ set_own(zmq_link *self, const p2pi_zmq_config *config)
 static size_t
 count_files(const p2pi_zmq_config *config)
 {
+    const size_t without_relay = p2pi_endpoint_is_outbound(config->listen) ? 5 : 0;
     size_t files = 5 * config->degree + 18 + 2 * config->helpers;
 
     for (size_t i = 0; i < config->degree; i++)
-        files += config->peers[i].relay != NULL ? 10 : p2pi_endpoint_is_outbound(config->listen) ? 5 : 0;
+        files += config->peers[i].relay != NULL ? 10 : without_relay;
     return files;
 }
 
