@@ -47,13 +47,13 @@ typedef struct {
     int code;
     const char **text;
     int *flag;
-} member;
+} option_place;
 
 /* Another option gets the code 0. */
-static member
+static option_place
 member_of(node_request *self, int opt)
 {
-    const member members[] = {
+    const option_place members[] = {
         { OPTION_NODE_SWARM, .text = &self->description },
         { OPTION_NODE_CERTIFICATE, .text = &self->certificate },
         { OPTION_NODE_OUTPUT, .text = &self->output },
@@ -80,7 +80,7 @@ member_of(node_request *self, int opt)
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)
         if (members[i].code == opt)
             return members[i];
-    return (member){ 0 };
+    return (option_place){ 0 };
 }
 
 void
@@ -92,7 +92,7 @@ node_request_init(node_request *self)
 int
 node_request_take(node_request *self, const command *cmd, int opt, const char *argument)
 {
-    const member place = member_of(self, opt);
+    const option_place place = member_of(self, opt);
 
     if (place.text != NULL)
         *place.text = argument;
@@ -130,7 +130,7 @@ node_request_take(node_request *self, const command *cmd, int opt, const char *a
 const char *
 node_request_argument(node_request *self, int opt)
 {
-    const member place = member_of(self, opt);
+    const option_place place = member_of(self, opt);
 
     if (place.text != NULL)
         return *place.text;

@@ -24,7 +24,7 @@ typedef struct {
     uint32_t served;            /* 1 + the number of the last result that was sent to it */
     p2pi_bytes32 given;         /* tag of the last share that was sent to it */
     uint32_t serial_of_entries; /* of the last result or share */
-} neighbour;
+} sum_peer;
 
 struct p2pi_sums {
     const p2pi_node_state *node;
@@ -40,7 +40,7 @@ struct p2pi_sums {
     p2pi_sum_result result; /* of the next sum; it may arrive before that is open */
     p2p_status failure;
     char why[P2PI_WHY];
-    neighbour of[];
+    sum_peer of[];
 };
 
 p2p_status
@@ -88,15 +88,15 @@ fail(p2pi_sums *self, p2p_status status)
 /* ---- neighbours */
 
 /* A new session has none of the messages of the old one, and has another key. */
-static neighbour *
+static sum_peer *
 neighbour_of(p2pi_sums *self, size_t i)
 {
-    neighbour *n = &self->of[i];
+    sum_peer *n = &self->of[i];
 
     if (n->session == self->node->sessions[i].number)
         return n;
     p2pi_packet_release(self->node, &n->packet);
-    *n = (neighbour){ .session = self->node->sessions[i].number };
+    *n = (sum_peer){ .session = self->node->sessions[i].number };
     if (self->masks != NULL)
         p2pi_pair_masks_learn(self->masks, self->node->near.peers[i], NULL);
     return n;
@@ -146,7 +146,7 @@ static int
 has_all_children(p2pi_sums *self, const p2pi_bytes32 *tag)
 {
     for (size_t i = 0; i < self->node->near.degree; i++) {
-        const neighbour *n = &self->of[i];
+        const sum_peer *n = &self->of[i];
 
         if (!p2pi_tree_is_child(self->node, i))
             continue;
@@ -216,7 +216,7 @@ send_to(p2pi_sums *self, size_t i, p2pi_sum_message m)
     const p2pi_header header =
         p2pi_outbox_header(self->outbox, P2PI_SUM, self->node->round, p2pi_sum_message_size(&m));
     p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &header, NULL);
-    neighbour *n = &self->of[i];
+    sum_peer *n = &self->of[i];
 
     m.serial = ++n->serial;
     m.echo = n->status.serial;
@@ -236,7 +236,7 @@ send_to(p2pi_sums *self, size_t i, p2pi_sum_message m)
 
 /* Returns 1 if the status of the neighbour was made after the last share or result should have arrived. */
 static int
-has_answered(const neighbour *n)
+has_answered(const sum_peer *n)
 {
     return n->status.echo >= n->serial_of_entries;
 }
@@ -244,7 +244,7 @@ has_answered(const neighbour *n)
 static int
 parent_needs(const p2pi_sums *self, size_t parent, const p2pi_bytes32 *tag, int ticks)
 {
-    const neighbour *n = &self->of[parent];
+    const sum_peer *n = &self->of[parent];
 
     if (!is_connected(self, parent) || memcmp(n->status.held, tag, sizeof *tag) == 0)
         return 0;
@@ -278,7 +278,7 @@ contribute(p2pi_sums *self, int ticks)
 static void
 serve(p2pi_sums *self, size_t i, int ticks)
 {
-    neighbour *n = &self->of[i];
+    sum_peer *n = &self->of[i];
     const uint32_t wanted = n->status.number;
     const p2pi_sum_result *result = p2pi_sum_history_get(&self->history, wanted);
 
@@ -297,7 +297,7 @@ serve(p2pi_sums *self, size_t i, int ticks)
 static int
 status_is_due(const p2pi_sums *self, size_t i, int ticks)
 {
-    const neighbour *n = &self->of[i];
+    const sum_peer *n = &self->of[i];
 
     if ((ticks || n->serial == 0) && (self->masks != NULL || self->open.name != NULL))
         return 1;
@@ -344,7 +344,7 @@ p2pi_change
 p2pi_sums_take(p2pi_sums *self, p2pi_node_message *message)
 {
     const size_t i = message->from;
-    neighbour *n = neighbour_of(self, i);
+    sum_peer *n = neighbour_of(self, i);
     p2pi_sum_message m;
     p2pi_bytes32 key;
 

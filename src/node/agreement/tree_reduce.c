@@ -46,18 +46,18 @@ p2pi_tree_is_below(const p2pi_node_state *node, uint32_t rank, size_t i)
 typedef struct {
     void *bytes; /* from malloc; NULL: none */
     size_t len;
-} contribution;
+} subtree_value;
 
 struct p2pi_tree_reduce {
     const p2pi_node_state *node;
-    contribution of[];
+    subtree_value of[];
 };
 
 p2pi_tree_reduce *
 p2pi_tree_reduce_new(const p2pi_node_state *node)
 {
     return p2pi_component_new(node, &(p2pi_tree_reduce){ .node = node }, sizeof(p2pi_tree_reduce),
-                              sizeof(contribution));
+                              sizeof(subtree_value));
 }
 
 void
@@ -65,7 +65,7 @@ p2pi_tree_reduce_clear(p2pi_tree_reduce *self)
 {
     for (size_t i = 0; self != NULL && i < self->node->near.degree; i++) {
         free(self->of[i].bytes);
-        self->of[i] = (contribution){ NULL, 0 };
+        self->of[i] = (subtree_value){ NULL, 0 };
     }
 }
 
@@ -77,7 +77,7 @@ p2pi_tree_reduce_put(p2pi_tree_reduce *self, size_t i, const void *bytes, size_t
     if (copy == NULL)
         return p2pi_fail_memory("agreement", len);
     free(self->of[i].bytes);
-    self->of[i] = (contribution){ memcpy(copy, bytes, len), len };
+    self->of[i] = (subtree_value){ memcpy(copy, bytes, len), len };
     return P2P_OK;
 }
 

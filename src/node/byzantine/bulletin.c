@@ -14,19 +14,19 @@ enum { BURST = 100 }; /* messages to a neighbour in one second; its rate limit a
 static const char context[] = "p2popt post";
 enum { SIGNED = sizeof context + 16 + P2PI_DIGEST };
 
-typedef struct entry {
+typedef struct post_entry {
     p2pi_post post;
     uint32_t author, index;
-    size_t size;        /* of `wire` */
-    struct entry *next; /* in the order of sending */
+    size_t size;             /* of `wire` */
+    struct post_entry *next; /* in the order of sending */
     uint8_t wire[];
-} entry;
+} post_entry;
 
 typedef struct {
-    entry *const *unsent; /* link to the first post that the neighbour has not got */
+    post_entry *const *unsent; /* link to the first post that the neighbour has not got */
     double burst_at;
     unsigned burst;
-} neighbour;
+} bulletin_peer;
 
 struct p2pi_bulletin {
     const p2pi_node_state *node;
@@ -35,9 +35,9 @@ struct p2pi_bulletin {
     p2pi_arena *arena;       /* holds this struct */
     size_t nodes, signature; /* bytes of a signature; 0: there are none */
     uint8_t secret[P2PI_SIGNING_SECRET];
-    const entry **slots; /* by author, then by index */
-    entry *first, **end;
-    neighbour *of;
+    const post_entry **slots; /* by author, then by index */
+    post_entry *first, **end;
+    bulletin_peer *of;
 };
 
 /* ---- signatures */
@@ -61,7 +61,7 @@ take_keys(p2pi_bulletin *self)
 }
 
 static void
-write_signed(const p2pi_bulletin *self, const entry *e, uint8_t out[SIGNED])
+write_signed(const p2pi_bulletin *self, const post_entry *e, uint8_t out[SIGNED])
 {
     p2pi_writer w = p2pi_writer_of(out, SIGNED);
 
@@ -73,7 +73,7 @@ write_signed(const p2pi_bulletin *self, const entry *e, uint8_t out[SIGNED])
 }
 
 static int
-is_signed(const p2pi_bulletin *self, const entry *e, const uint8_t *signature)
+is_signed(const p2pi_bulletin *self, const post_entry *e, const uint8_t *signature)
 {
     const char *text = p2p_swarm_signing_key(self->node->swarm, e->author);
     uint8_t key[P2PI_SIGNING_PUBLIC], bytes[SIGNED];
@@ -119,17 +119,17 @@ p2pi_bulletin_destroy(p2pi_bulletin **self)
 const p2pi_post *
 p2pi_bulletin_get(const p2pi_bulletin *self, size_t author, size_t index)
 {
-    const entry *e = self->slots[author * self->config.indices + index];
+    const post_entry *e = self->slots[author * self->config.indices + index];
 
     return e != NULL ? &e->post : NULL;
 }
 
 /* `head` points to the bytes. Returns NULL without memory. */
-static entry *
-keep(p2pi_bulletin *self, const entry *head, const uint8_t *signature)
+static post_entry *
+keep(p2pi_bulletin *self, const post_entry *head, const uint8_t *signature)
 {
     const size_t size = HEAD + head->post.len + self->signature;
-    entry *e = p2pi_arena_take(self->arena, sizeof *e + size);
+    post_entry *e = p2pi_arena_take(self->arena, sizeof *e + size);
     p2pi_writer w;
 
     if (e == NULL)
@@ -154,7 +154,7 @@ keep(p2pi_bulletin *self, const entry *head, const uint8_t *signature)
 p2p_status
 p2pi_bulletin_post(p2pi_bulletin *self, size_t index, const void *bytes, size_t len)
 {
-    entry head = { { bytes, len, { 0 } }, .author = self->node->rank, .index = (uint32_t)index };
+    post_entry head = { { bytes, len, { 0 } }, .author = self->node->rank, .index = (uint32_t)index };
     uint8_t text[SIGNED], signature[P2PI_SIGNATURE] = { 0 };
 
     if (1 + HEAD + len + self->signature > self->config.longest)
@@ -173,7 +173,7 @@ p2pi_bulletin_post(p2pi_bulletin *self, size_t index, const void *bytes, size_t 
 static p2pi_change
 take_post(p2pi_bulletin *self, p2pi_reader *r, uint32_t sender)
 {
-    entry head = { .author = (uint32_t)p2pi_read_uint(r, 4) };
+    post_entry head = { .author = (uint32_t)p2pi_read_uint(r, 4) };
     const uint8_t *signature;
 
     head.index = (uint32_t)p2pi_read_uint(r, 4);
@@ -211,7 +211,7 @@ p2pi_bulletin_take(p2pi_bulletin *self, const p2pi_node_message *message)
 static int
 send_some(p2pi_bulletin *self, size_t i)
 {
-    entry *const *end = self->of[i].unsent;
+    post_entry *const *end = self->of[i].unsent;
     size_t len = 1;
     p2pi_header h;
     p2pi_packet *packet;
@@ -224,7 +224,7 @@ send_some(p2pi_bulletin *self, size_t i)
         return 0;
     w = p2pi_writer_of(packet->bytes + P2PI_HEADER_BYTES, len);
     p2pi_write_uint(&w, self->config.tag, 1);
-    for (const entry *e = *self->of[i].unsent; e != *end; e = e->next)
+    for (const post_entry *e = *self->of[i].unsent; e != *end; e = e->next)
         p2pi_write_bytes(&w, e->wire, e->size);
     if (!p2pi_outbox_send(self->outbox, i, packet))
         return 0;
@@ -235,7 +235,7 @@ send_some(p2pi_bulletin *self, size_t i)
 void
 p2pi_bulletin_send(p2pi_bulletin *self, size_t i, int again)
 {
-    neighbour *n = &self->of[i];
+    bulletin_peer *n = &self->of[i];
 
     if (again || n->unsent == NULL)
         n->unsent = &self->first;

@@ -9,7 +9,7 @@
 typedef struct {
     p2pi_packet *packet;
     int used; /* the packet was sent, so its bytes must not change */
-} buffer;
+} packet_slot;
 
 struct p2pi_outbox {
     const p2pi_node_state *node;
@@ -21,7 +21,7 @@ struct p2pi_outbox {
     p2pi_zstd_payload *zstd;
     p2pi_record_fn *note; /* NULL: there is no record */
     void *record;
-    buffer *buffers;
+    packet_slot *buffers;
     size_t buffer_count;
     struct {
         int unreachable;
@@ -228,12 +228,12 @@ uint8_t *
 p2pi_outbox_buffer(void *user, size_t place, size_t len)
 {
     p2pi_outbox *self = user;
-    buffer *r = &self->buffers[place];
+    packet_slot *r = &self->buffers[place];
 
     if (r->used || len == 0)
         p2pi_packet_release(self->node, &r->packet);
     if (r->packet == NULL && len > 0)
-        *r = (buffer){ self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + len), 0 };
+        *r = (packet_slot){ self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + len), 0 };
     return r->packet != NULL ? r->packet->bytes + P2PI_HEADER_BYTES : NULL;
 }
 
@@ -245,7 +245,7 @@ p2pi_outbox_clear(p2pi_outbox *self)
 }
 
 /* Returns the buffer that the message fills, or NULL. */
-static buffer *
+static packet_slot *
 buffer_of(const p2pi_outbox *self, p2pi_message message)
 {
     for (size_t i = 0; i < self->buffer_count; i++) {
@@ -285,7 +285,7 @@ vector_packet(p2pi_outbox *self, const p2pi_header *h, const uint8_t *payload)
 static p2pi_packet *
 common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packet **made)
 {
-    buffer *r = buffer_of(self, message);
+    packet_slot *r = buffer_of(self, message);
     const uint8_t *packed = NULL;
     const size_t len = self->packs ? p2pi_zstd_payload_pack(&self->zstd, message.bytes, message.len, &packed) : 0;
 

@@ -17,13 +17,13 @@ typedef struct {
     unsigned updates; /* in this second */
     uint32_t round;   /* of the last update */
     int dropped;      /* by this node, not before its restart */
-} record;
+} edge_record;
 
 struct p2pi_link_state {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2pi_connectivity *graph;
-    record *edges; /* each edge that has had an update */
+    edge_record *edges; /* each edge that has had an update */
     size_t count, capacity;
     size_t logged;     /* nodes in reach according to the log */
     size_t failed;     /* nodes that are out of reach and have not left */
@@ -60,7 +60,7 @@ p2pi_link_state_absences(p2pi_link_state *self)
     return &self->absences;
 }
 
-static record *
+static edge_record *
 find(const p2pi_link_state *self, uint32_t a, uint32_t b)
 {
     uint32_t low = a < b ? a : b, high = a < b ? b : a;
@@ -85,7 +85,7 @@ exists(const p2p_topology *topology, uint32_t low, uint32_t high)
 static int
 is_up(const p2pi_link_state *self, uint32_t a, uint32_t b)
 {
-    const record *edge = find(self, a, b);
+    const edge_record *edge = find(self, a, b);
 
     return edge == NULL || edge->last.up;
 }
@@ -154,7 +154,7 @@ search_with_evidence(const p2pi_link_state *self, uint32_t *reached, uint32_t *q
 
     for (size_t i = 0; distrusts && i < node->near.degree; i++) {
         const uint32_t peer = node->near.peers[i];
-        const record *edge = find(self, node->rank, peer);
+        const edge_record *edge = find(self, node->rank, peer);
 
         if (reached[peer] && edge != NULL && edge->dropped && !is_within_two_edges(self, peer)) {
             reached[peer] = 0;
@@ -179,7 +179,7 @@ mark_leavers(const p2pi_link_state *self, uint32_t *marks)
 {
     const p2pi_node_state *node = self->node;
 
-    for (const record *r = self->edges; r < self->edges + self->count && p2pi_doubted(node) == 0; r++)
+    for (const edge_record *r = self->edges; r < self->edges + self->count && p2pi_doubted(node) == 0; r++)
         if (r->last.left && !marks[leaver_of(&r->last)])
             marks[leaver_of(&r->last)] = LEFT;
     for (size_t i = 0; i < node->near.degree; i++)
@@ -244,19 +244,19 @@ update_graph(p2pi_link_state *self)
 }
 
 /* Returns NULL without memory. */
-static record *
+static edge_record *
 record_of(p2pi_link_state *self, uint32_t a, uint32_t b)
 {
-    record *r = find(self, a, b);
+    edge_record *r = find(self, a, b);
 
     if (r != NULL || p2pi_grow("node", &self->edges, &self->capacity, self->count + 1, sizeof *r) != P2P_OK)
         return r;
-    self->edges[self->count] = (record){ .last = { a < b ? a : b, a < b ? b : a, 0, 1, 0 } };
+    self->edges[self->count] = (edge_record){ .last = { a < b ? a : b, a < b ? b : a, 0, 1, 0 } };
     return &self->edges[self->count++];
 }
 
 static void
-flood(p2pi_link_state *self, const record *r, size_t except)
+flood(p2pi_link_state *self, const edge_record *r, size_t except)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
@@ -267,13 +267,13 @@ flood(p2pi_link_state *self, const record *r, size_t except)
 static void
 forget_leavers(p2pi_link_state *self, const p2pi_edge *restored)
 {
-    for (record *r = self->edges; r < self->edges + self->count; r++)
+    for (edge_record *r = self->edges; r < self->edges + self->count; r++)
         if (leaver_of(&r->last) == restored->low || leaver_of(&r->last) == restored->high)
             r->last.left = 0;
 }
 
 static void
-forward(p2pi_link_state *self, record *r, uint32_t version, int up, int left, size_t from)
+forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int left, size_t from)
 {
     if (up)
         forget_leavers(self, &r->last);
@@ -293,7 +293,7 @@ p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
 {
     const uint32_t peer = self->node->near.peers[i];
     const int side = peer < self->node->rank ? 1 : 2, left = p2pi_has_left(self->node, i) ? side : 0;
-    record *r = record_of(self, self->node->rank, peer);
+    edge_record *r = record_of(self, self->node->rank, peer);
 
     if (r == NULL)
         return;
@@ -303,7 +303,7 @@ p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
 
 /* The two ends of an edge count its versions independently. If their updates contradict, the failure wins. */
 static int
-is_new(const p2pi_node_state *node, const p2pi_edge *update, const record *r)
+is_new(const p2pi_node_state *node, const p2pi_edge *update, const edge_record *r)
 {
     if (r == NULL || update->version != r->last.version)
         return update->version > (r != NULL ? r->last.version : 0);
@@ -326,7 +326,7 @@ p2pi_change
 p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message)
 {
     p2pi_edge update;
-    record *r;
+    edge_record *r;
 
     if (p2pi_edge_read(message->payload, message->header.payload, p2p_swarm_size(self->node->swarm), &update) !=
         P2P_OK)
@@ -365,7 +365,7 @@ correct_own_edges(p2pi_link_state *self, int refreshes)
     int corrected = 0;
 
     for (size_t i = 0; i < node->near.degree; i++) {
-        const record *r = find(self, node->rank, node->near.peers[i]);
+        const edge_record *r = find(self, node->rank, node->near.peers[i]);
         const int live = p2pi_takes_part(node, i);
 
         if (node->edges[i].standing == P2PI_AWAITED) /* the attempt to restore the edge may fail */

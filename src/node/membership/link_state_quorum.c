@@ -7,7 +7,7 @@ typedef struct p2pi_unconfirmed_update {
     p2pi_edge edge;
     size_t from;
     uint32_t round; /* in which it was received */
-} claim;
+} edge_claim;
 
 static int
 same_edge(const p2pi_edge *a, const p2pi_edge *b)
@@ -23,7 +23,7 @@ p2pi_link_state_quorum_add(p2pi_link_state_quorum *self, const p2pi_node_state *
     size_t place = self->count, others = 0;
 
     for (size_t k = 0; k < self->count; k++) {
-        const claim *c = &self->items[k];
+        const edge_claim *c = &self->items[k];
 
         if (same_edge(&c->edge, update) && c->from == from)
             place = k;
@@ -32,8 +32,8 @@ p2pi_link_state_quorum_add(p2pi_link_state_quorum *self, const p2pi_node_state *
     }
     if (others >= p2pi_doubted(node) || sender == update->low || sender == update->high)
         return 1;
-    if (p2pi_grow("node", &self->items, &self->capacity, place + 1, sizeof(claim)) == P2P_OK) {
-        self->items[place] = (claim){ *update, from, node->round };
+    if (p2pi_grow("node", &self->items, &self->capacity, place + 1, sizeof(edge_claim)) == P2P_OK) {
+        self->items[place] = (edge_claim){ *update, from, node->round };
         self->count += place == self->count;
     }
     return 0;
@@ -60,7 +60,7 @@ void
 p2pi_link_state_quorum_review(const p2pi_link_state_quorum *self, const p2pi_node_state *node)
 {
     for (size_t k = 0; k < self->count; k++) {
-        const claim *c = &self->items[k];
+        const edge_claim *c = &self->items[k];
 
         if (!c->edge.up && (is_live(node, c->edge.low) || is_live(node, c->edge.high)) &&
             node->round - c->round > p2p_swarm_size(node->swarm))

@@ -5,17 +5,17 @@ typedef struct {
     unsigned char received; /* from a neighbour */
     unsigned char recorded; /* by this node, as an absence */
     unsigned char absent;   /* that absence had not ended at the last review */
-} record;
+} missing_record;
 
 struct p2pi_missing {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     const p2pi_absences *absences;
-    record *records;       /* by rank; NULL until the first notice or absence */
-    uint32_t *queue;       /* ranks in the order of their notices */
-    uint32_t *unconfirmed; /* for reports */
-    size_t count;          /* of the queue */
-    size_t of[];           /* notices that were sent to the neighbour since its edge is up */
+    missing_record *records; /* by rank; NULL until the first notice or absence */
+    uint32_t *queue;         /* ranks in the order of their notices */
+    uint32_t *unconfirmed;   /* for reports */
+    size_t count;            /* of the queue */
+    size_t of[];             /* notices that were sent to the neighbour since its edge is up */
 };
 
 p2pi_missing *
@@ -33,7 +33,7 @@ allocate(p2pi_missing *self)
     if (self->records == NULL &&
         (self->queue = p2pi_arena_array(self->node->arena, 2 * n, sizeof(uint32_t))) != NULL) {
         self->unconfirmed = self->queue + n;
-        self->records = p2pi_arena_array(self->node->arena, n, sizeof(record));
+        self->records = p2pi_arena_array(self->node->arena, n, sizeof(missing_record));
     }
     return self->records != NULL;
 }
@@ -55,7 +55,7 @@ withdraw_own_notices(p2pi_missing *self)
 
     self->count = 0;
     for (size_t k = 0; k < count; k++) {
-        record *r = &self->records[self->queue[k]];
+        missing_record *r = &self->records[self->queue[k]];
 
         if ((r->queued = r->received))
             self->queue[self->count++] = self->queue[k];
@@ -86,7 +86,7 @@ p2pi_missing_review(p2pi_missing *self)
         return;
     for (size_t k = 0; k < self->absences->count; k++) {
         const p2p_absence *a = &self->absences->list[k];
-        record *r = &self->records[a->rank];
+        missing_record *r = &self->records[a->rank];
 
         if (!r->recorded || (!r->absent && a->until == P2P_STILL_ABSENT))
             enqueue(self, a->rank);

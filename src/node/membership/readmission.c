@@ -14,7 +14,7 @@ typedef struct {
     uint32_t running; /* run in its last welcome; 0: none */
     uint32_t left;    /* run in its last refusal; 0: none */
     sighting seen;
-} neighbour;
+} known_peer;
 
 struct p2pi_readmission {
     const p2pi_node_state *node;
@@ -22,7 +22,7 @@ struct p2pi_readmission {
     p2pi_run *run;
     uint32_t *finished;
     int overtakes;
-    neighbour of[];
+    known_peer of[];
 };
 
 p2pi_readmission *

@@ -13,13 +13,13 @@ typedef struct {
     uint32_t target;    /* round to which the neighbour will skip */
     uint32_t round;     /* of its last notice or heartbeat */
     double received_at; /* time of this message */
-} neighbour;
+} skip_peer;
 
 struct p2pi_round_skip {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2pi_skip skip;
-    neighbour of[];
+    skip_peer of[];
 };
 
 p2pi_round_skip *

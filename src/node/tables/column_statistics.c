@@ -20,13 +20,13 @@ typedef struct {
     uint8_t *bytes;
     size_t len;
     p2pi_profile *profile;
-} payload;
+} profile_bytes;
 
 typedef struct {
     uint32_t session; /* that has got the current message of this node; 0: none */
     double sent_at, pause;
     int waits; /* the neighbour has shown that it lacks the result */
-} neighbour;
+} column_peer;
 
 struct p2pi_column_statistics {
     const p2pi_node_state *node;
@@ -34,12 +34,12 @@ struct p2pi_column_statistics {
     size_t nodes;
     p2pi_tree_reduce *children;  /* their payloads */
     p2pi_robust_columns *robust; /* replaces the tree; NULL: the aggregator is the mean */
-    payload sum, result;
-    payload saved; /* the result of the run that resumes */
+    profile_bytes sum, result;
+    profile_bytes saved; /* the result of the run that resumes */
     int accepted;
     size_t *rows;
     p2pi_differences differences;
-    neighbour of[];
+    column_peer of[];
 };
 
 p2p_status
@@ -121,7 +121,7 @@ revision_in(const uint8_t *bytes, size_t rank)
 
 /* The profile of the result lacks the sites that have joined late, and has the first tables of the others. */
 static p2p_status
-check_rows(const p2pi_column_statistics *self, const payload *m)
+check_rows(const p2pi_column_statistics *self, const profile_bytes *m)
 {
     uint64_t total = 0;
     int is_revised = 0;
@@ -137,10 +137,10 @@ check_rows(const p2pi_column_statistics *self, const payload *m)
 
 /* *out changes only on success. */
 static p2p_status
-store(const p2pi_column_statistics *self, payload *out, const uint8_t *bytes, size_t len)
+store(const p2pi_column_statistics *self, profile_bytes *out, const uint8_t *bytes, size_t len)
 {
     const size_t start = offset_of(self->nodes);
-    payload m = { .len = len };
+    profile_bytes m = { .len = len };
     p2p_status st = P2P_ENOMEM;
 
     if (p2pi_arena_new(&m.arena) == P2P_OK && (m.bytes = p2pi_arena_take(m.arena, len)) != NULL &&
@@ -158,7 +158,7 @@ store(const p2pi_column_statistics *self, payload *out, const uint8_t *bytes, si
 }
 
 static p2p_status
-compose(const p2pi_column_statistics *self, payload *out, int kind, const p2pi_profile *profile)
+compose(const p2pi_column_statistics *self, profile_bytes *out, int kind, const p2pi_profile *profile)
 {
     uint8_t *bytes = malloc(P2PI_COLUMN_STATISTICS_BYTES);
     p2pi_writer w;
@@ -189,10 +189,10 @@ send_again_to_all(p2pi_column_statistics *self)
         self->of[i].session = 0;
 }
 
-static const payload *
+static const profile_bytes *
 message_for(const p2pi_column_statistics *self, size_t i)
 {
-    static const payload request;
+    static const profile_bytes request;
     const int is_parent = i == p2pi_tree_parent(self->node);
 
     if (self->accepted)
@@ -219,15 +219,15 @@ static int
 send_to(p2pi_column_statistics *self, size_t i)
 {
     const p2pi_node_state *node = self->node;
-    const payload *m = message_for(self, i);
-    neighbour *n = &self->of[i];
+    const profile_bytes *m = message_for(self, i);
+    column_peer *n = &self->of[i];
     const int repeats = n->session == node->sessions[i].number;
 
     if ((repeats && (node->now < n->sent_at + n->pause || (self->accepted && !n->waits))) ||
         !p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len) || !send_differences(self, i))
         return 0;
-    *n = (neighbour){ node->sessions[i].number, node->now, repeats ? fmin(2 * n->pause, longest_pause) : first_pause,
-                      0 };
+    *n = (column_peer){ node->sessions[i].number, node->now,
+                        repeats ? fmin(2 * n->pause, longest_pause) : first_pause, 0 };
     return 1;
 }
 
@@ -262,7 +262,7 @@ take_sum(p2pi_column_statistics *self, size_t i, const uint8_t *bytes, size_t le
 {
     size_t known_len;
     const void *known = p2pi_tree_reduce_get(self->children, i, &known_len);
-    payload checked = { 0 };
+    profile_bytes checked = { 0 };
 
     if (self->result.arena != NULL || self->robust != NULL || !p2pi_tree_is_child(self->node, i) ||
         (known_len == len && memcmp(known, bytes, len) == 0))

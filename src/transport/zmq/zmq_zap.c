@@ -15,16 +15,16 @@ enum { KEY = 32, LINE = 160, NOTES = 16, SOURCES = 256 };
 typedef struct {
     uint8_t key[KEY];
     uint32_t rank;
-} member;
+} admitted_key;
 
 struct p2pi_zap {
     void *socket;
     pthread_t thread;
     int running;
-    int is_open;          /* strangers are accepted */
-    int removed;          /* a key was removed since the last query */
-    pthread_mutex_t lock; /* protects the members below */
-    member *members;      /* by key */
+    int is_open;           /* strangers are accepted */
+    int removed;           /* a key was removed since the last query */
+    pthread_mutex_t lock;  /* protects the members below */
+    admitted_key *members; /* by key */
     size_t count;
     char notes[NOTES][LINE];
     unsigned noted;
@@ -35,7 +35,7 @@ struct p2pi_zap {
 static int
 by_key(const void *a, const void *b)
 {
-    return memcmp(((const member *)a)->key, ((const member *)b)->key, KEY);
+    return memcmp(((const admitted_key *)a)->key, ((const admitted_key *)b)->key, KEY);
 }
 
 int
@@ -98,8 +98,8 @@ reply(void *socket, const request *r, const char *code, const char *text, const 
 uint32_t
 p2pi_zap_rank(p2pi_zap *self, const char *key)
 {
-    const member *found;
-    member wanted = { .rank = P2PI_SENDER_UNKNOWN };
+    const admitted_key *found;
+    admitted_key wanted = { .rank = P2PI_SENDER_UNKNOWN };
 
     zmq_z85_decode(wanted.key, key);
     pthread_mutex_lock(&self->lock);
@@ -171,7 +171,7 @@ run(void *argument)
 p2p_status
 p2pi_zap_admit(p2pi_zap *self, size_t count, const p2pi_zmq_member *members)
 {
-    member *all = calloc(count + 1, sizeof *all);
+    admitted_key *all = calloc(count + 1, sizeof *all);
 
     if (all == NULL)
         return p2pi_fail_memory("zap", count * sizeof *all);
