@@ -155,7 +155,7 @@ grow_tree(p2pi_layout *self)
 }
 
 p2p_status
-p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm)
+p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **key)
 {
     const p2pi_description *v = &swarm->values;
     p2pi_layout *self;
@@ -167,10 +167,11 @@ p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm)
         return st;
     if ((self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("swarm", sizeof *self);
-    st = p2p_topology_new(&self->topology, v->topology.s, v->mixing.s, swarm->count, (uint64_t)v->seed);
-    st =
-        st == P2P_OK ? p2p_topology_measure(self->topology, &self->figures) : p2pi_swarm_blame(swarm, "topology", st);
-    if (st != P2P_OK || (st = check_nat(self->topology, swarm)) != P2P_OK || (st = grow_tree(self)) != P2P_OK) {
+    if ((st = p2p_topology_new(&self->topology, v->topology.s, v->mixing.s, swarm->count, (uint64_t)v->seed)) !=
+        P2P_OK)
+        *key = "topology";
+    if (st != P2P_OK || (st = p2p_topology_measure(self->topology, &self->figures)) != P2P_OK ||
+        (st = check_nat(self->topology, swarm)) != P2P_OK || (st = grow_tree(self)) != P2P_OK) {
         p2pi_layout_destroy(&self);
         return st;
     }

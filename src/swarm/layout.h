@@ -18,7 +18,8 @@ typedef struct {
     char draws[17];   /* p2pi_draws_text of this machine */
 } p2pi_layout;
 
-p2p_status p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm);
+/** Sets *key if a key of the description has caused the error. */
+p2p_status p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **key);
 void p2pi_layout_destroy(p2pi_layout **self);
 
 /**

@@ -515,26 +515,6 @@ p2p_swarm_tolerated(const p2p_swarm *self)
     return self != NULL && p2pi_swarm_tolerance(self, &f) == P2P_OK ? f : 0;
 }
 
-const char *
-p2p_swarm_endpoint(const p2p_swarm *self, size_t rank)
-{
-    return self != NULL && rank < self->count ? self->members[rank].endpoint : NULL;
-}
-
-const char *
-p2p_swarm_public_key(const p2p_swarm *self, size_t rank)
-{
-    return self != NULL && rank < self->count && self->members[rank].public_key[0] ? self->members[rank].public_key
-                                                                                   : NULL;
-}
-
-const char *
-p2p_swarm_signing_key(const p2p_swarm *self, size_t rank)
-{
-    return self != NULL && rank < self->count && self->members[rank].signing_key[0] ? self->members[rank].signing_key
-                                                                                    : NULL;
-}
-
 p2p_status
 p2pi_swarm_check_key_pair(const p2p_swarm *self, int given)
 {
@@ -547,19 +527,6 @@ p2pi_swarm_check_key_pair(const p2p_swarm *self, int given)
              "or no key pair",
              p2p_swarm_get(self, "security"));
     return p2pi_swarm_blame(self, "security", P2P_EINVAL);
-}
-
-p2p_status
-p2p_swarm_rank_of(const p2p_swarm *self, const char *key, size_t *rank)
-{
-    if (self == NULL || key == NULL || rank == NULL)
-        return p2pi_fail_null(__func__);
-    for (size_t i = 0; i < self->count && key[0] != '\0'; i++)
-        if (strcmp(self->members[i].public_key, key) == 0) {
-            *rank = i;
-            return P2P_OK;
-        }
-    return p2p_fail(P2P_EREFUSED, "key %.40s: no node of the swarm description has it", key);
 }
 
 /* In a robust swarm, each node counts its own neighbours, and does without at most f of them. */
@@ -597,14 +564,16 @@ check_layout(p2p_swarm *self)
 p2p_status
 p2pi_swarm_layout(p2p_swarm *self)
 {
+    const char *key = "";
     p2p_status st;
 
     if (self->layout != NULL)
         return P2P_OK;
     if ((st = p2pi_idle_options_check("description", &description_entry, &self->values)) != P2P_OK ||
-        (st = p2pi_layout_new(&self->layout, self)) != P2P_OK || (st = check_layout(self)) == P2P_OK)
-        return st;
-    p2pi_layout_destroy(&self->layout);
+        (st = p2pi_layout_new(&self->layout, self, &key)) != P2P_OK)
+        return p2pi_swarm_blame(self, key, st);
+    if ((st = check_layout(self)) != P2P_OK)
+        p2pi_layout_destroy(&self->layout);
     return st;
 }
 
