@@ -47,8 +47,6 @@ int command_failure(const command *self, p2p_status status);
 /** Flush stdout: EXIT_OK, or EXIT_RUN with a message if what was printed could not be written. self may be NULL. */
 int command_flush(const command *self);
 
-/** Seconds on a monotonic clock. */
-double command_clock(void);
 /** Seconds of processor time that this thread has used. Other programs do not change such a measurement much. */
 double command_cpu_clock(void);
 

@@ -1,6 +1,6 @@
 #include "common/progress.h"
 
-#include "common/command.h"
+#include "common/monotonic.h"
 #include "common/side_thread.h"
 #include "common/terminal.h"
 
@@ -74,7 +74,7 @@ prepare(void)
     display.prepared = 1;
     display.terminal = terminal_is_smart(stderr);
     display.interval = display.terminal ? redraw_seconds : seconds;
-    display.due = command_clock() + seconds;
+    display.due = monotonic_seconds() + seconds;
     pthread_atfork(NULL, NULL, forget_after_fork);
 }
 
@@ -106,7 +106,7 @@ describe(FILE *out, const operation *o, double now)
 static void
 draw_operations(void)
 {
-    const double now = command_clock();
+    const double now = monotonic_seconds();
     char line[LINE_SIZE] = "";
     FILE *out;
 
@@ -139,7 +139,7 @@ tick(void *unused)
 void
 progress_begin(const char *format, ...)
 {
-    operation o = { .begun = command_clock(), .fraction = NAN };
+    operation o = { .begun = monotonic_seconds(), .fraction = NAN };
     va_list args;
 
     va_start(args, format);
@@ -193,7 +193,7 @@ progress_clear(void)
         fputs("\r\033[K", stderr);
     fflush(stderr);
     if (display.terminal)
-        display.due = fmax(display.due, command_clock() + redraw_seconds);
+        display.due = fmax(display.due, monotonic_seconds() + redraw_seconds);
     display.drawn = 0;
     pthread_mutex_unlock(&lock);
 }
@@ -205,7 +205,7 @@ progress_postpone(void)
 
     read_delay(&seconds);
     pthread_mutex_lock(&lock);
-    display.due = command_clock() + seconds;
+    display.due = monotonic_seconds() + seconds;
     pthread_mutex_unlock(&lock);
 }
 
@@ -220,7 +220,7 @@ progress_quiet(void)
 void
 progress_show(const char *line)
 {
-    const double now = command_clock();
+    const double now = monotonic_seconds();
 
     pthread_mutex_lock(&lock);
     prepare();

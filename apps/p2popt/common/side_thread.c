@@ -1,6 +1,6 @@
 #include "common/side_thread.h"
 
-#include "common/command.h"
+#include "common/monotonic.h"
 #include "common/signals.h"
 
 #include <math.h>
@@ -27,7 +27,7 @@ side_thread_start(side_thread *self, void *(*work)(void *), void *user)
 int
 side_thread_pause(side_thread *self, double seconds)
 {
-    const double until = command_clock() + seconds;
+    const double until = monotonic_seconds() + seconds;
     const struct timespec deadline = { (time_t)until, (long)(1e9 * (until - floor(until))) };
     int ending;
 

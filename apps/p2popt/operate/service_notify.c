@@ -1,6 +1,6 @@
 #include "operate/service_notify.h"
 
-#include "common/command.h"
+#include "common/monotonic.h"
 #include "os_descriptor.h"
 
 #include <fcntl.h>
@@ -47,7 +47,7 @@ void
 service_works(void)
 {
     static double due = -INFINITY;
-    const double now = command_clock();
+    const double now = monotonic_seconds();
 
     if (now < due)
         return;

@@ -2,7 +2,7 @@
 
 #include "common/certificate.h"
 #include "common/child.h"
-#include "common/command.h"
+#include "common/monotonic.h"
 #include "common/plugin_arguments.h"
 #include "common/temporary_folder.h"
 #include "os_descriptor.h"
@@ -269,7 +269,7 @@ on_report(void *user, const p2p_report *report)
 {
     child *c = user;
 
-    c->swarm->heard = command_clock();
+    c->swarm->heard = monotonic_seconds();
     if (report->rank != c->rank)
         return;
     c->heard |= report->x.data != NULL && (report->round > 0 || report->end != P2P_END_FAILED);
@@ -282,7 +282,7 @@ on_log(void *user, int level, const char *line)
 {
     child *c = user;
 
-    c->swarm->heard = command_clock();
+    c->swarm->heard = monotonic_seconds();
     c->swarm->handlers->log(c->swarm->handlers->user, level, c->rank, line);
 }
 
@@ -362,7 +362,7 @@ reap(child *c)
     c->report_fd = -1;
     report_reader_clear(&c->reader);
     self->running--;
-    self->heard = command_clock();
+    self->heard = monotonic_seconds();
     if (c->ended || self->objector != NULL || restarts(c))
         return;
     if (objects(c) && repeats_another(c))
@@ -412,7 +412,7 @@ end_stuck(local_swarm *self)
 
     for (size_t rank = 0; rank < self->nodes; rank++)
         someone_ended |= self->children[rank].process.pid == 0 && self->children[rank].ended;
-    if (!someone_ended || command_clock() - self->heard < patience(self))
+    if (!someone_ended || monotonic_seconds() - self->heard < patience(self))
         return;
     for (size_t rank = 0; rank < self->nodes; rank++)
         if (self->children[rank].process.pid != 0 && self->children[rank].why[0] == '\0')
@@ -438,7 +438,7 @@ listen_to_all(local_swarm *self, volatile sig_atomic_t *interrupts)
 {
     sig_atomic_t answered = 0;
 
-    self->heard = command_clock();
+    self->heard = monotonic_seconds();
     while (self->running > 0) {
         if (*interrupts > answered) {
             int first = *interrupts == 1;

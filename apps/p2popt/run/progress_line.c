@@ -1,6 +1,6 @@
 #include "run/progress_line.h"
 
-#include "common/command.h"
+#include "common/monotonic.h"
 #include "common/progress.h"
 
 #include <float.h>
@@ -82,7 +82,7 @@ progress_line_show(progress_line *self, const p2p_round_figures *f)
 
     if (self->starting)
         progress_line_end(self);
-    time_estimate_add(&self->estimate, f, command_clock());
+    time_estimate_add(&self->estimate, f, monotonic_seconds());
     if ((out = fmemopen(line, sizeof line - 1, "w")) == NULL)
         return;
     describe(out, self, f);

@@ -4,6 +4,7 @@
 #include "common/json_output.h"
 #include "common/known_optimum.h"
 #include "common/local_objective.h"
+#include "common/monotonic.h"
 #include "common/progress.h"
 #include "common/signals.h"
 #include "common/swarm_part.h"
@@ -226,11 +227,11 @@ spare_reports(const local_run *run)
     const uint32_t rounds = (uint32_t)strtoul(p2p_swarm_get(run->swarm, "rounds"), NULL, 10),
                    every = (uint32_t)strtoul(p2p_swarm_get(run->swarm, "report-every"), NULL, 10);
     double *x = calloc(p2p_objective_dim(run->objective), sizeof *x), value;
-    const double begun = command_clock();
+    const double begun = monotonic_seconds();
     char text[32];
 
     if (x != NULL && p2p_objective_value(run->objective, x, &value) == P2P_OK) {
-        snprintf(text, sizeof text, "%u", (unsigned)report_interval(rounds, every, command_clock() - begun));
+        snprintf(text, sizeof text, "%u", (unsigned)report_interval(rounds, every, monotonic_seconds() - begun));
         p2p_swarm_set(run->swarm, "report-every", text);
     }
     free(x);
@@ -337,10 +338,10 @@ run_swarm(local_run *run)
         return st;
     progress_line_begin(&run->progress, run->swarm);
     run->reasons = failure_reasons_new(run->nodes);
-    started = command_clock();
+    started = monotonic_seconds();
     st = run_has_processes(&run->request) ? run_processes(run) : run_here(run);
     progress_line_end(&run->progress);
-    run_conclude(run, st, command_clock() - started);
+    run_conclude(run, st, monotonic_seconds() - started);
     return P2P_OK;
 }
 

@@ -4,6 +4,7 @@
 #include "common/digits.h"
 #include "common/json_output.h"
 #include "common/local_objective.h"
+#include "common/monotonic.h"
 #include "common/output_file.h"
 #include "common/progress.h"
 #include "common/short_form.h"
@@ -331,12 +332,12 @@ print_text(const solution *s, const solve_request *r, int written)
 static p2p_status
 solve(solution *s, const solve_request *r)
 {
-    const double start = command_clock();
+    const double start = monotonic_seconds();
     p2p_status st, written = P2P_OK;
 
     if ((st = local_objective_solve(s->objective, r->limits, s->x, &s->found)) != P2P_OK)
         return st;
-    s->seconds = command_clock() - start;
+    s->seconds = monotonic_seconds() - start;
     progress_begin("computing L and mu");
     st = describe(s);
     progress_end();

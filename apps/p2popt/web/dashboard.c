@@ -1,7 +1,7 @@
 #include "web/dashboard.h"
 
-#include "common/command.h"
 #include "common/json_output.h"
+#include "common/monotonic.h"
 #include "common/plot.h"
 #include "operate/log_level.h"
 #include "web/share_view.h"
@@ -144,7 +144,7 @@ dashboard_health(dashboard *self, const p2p_health *health, const p2p_neighbour 
 {
     if (!enter(self))
         return;
-    swarm_view_take(self->view, health, neighbours, command_clock());
+    swarm_view_take(self->view, health, neighbours, monotonic_seconds());
     share_view_take(self->shares, health, neighbours);
     self->fresh = 1;
     pthread_mutex_unlock(&self->lock);
@@ -265,7 +265,7 @@ dashboard_read(dashboard *self, dashboard_cursor *cursor)
         json_object_set_new(event, "shares", share_view_sites(self->shares));
     }
     *cursor = (dashboard_cursor){ cursor->events + 1, self->points, self->lines, self->end != NULL };
-    self->read_at = command_clock();
+    self->read_at = monotonic_seconds();
     pthread_mutex_unlock(&self->lock);
     return event;
 }
@@ -274,7 +274,7 @@ int
 dashboard_is_watched(dashboard *self)
 {
     pthread_mutex_lock(&self->lock);
-    const int watched = command_clock() - self->read_at < WATCHED_SECONDS;
+    const int watched = monotonic_seconds() - self->read_at < WATCHED_SECONDS;
     pthread_mutex_unlock(&self->lock);
     return watched;
 }

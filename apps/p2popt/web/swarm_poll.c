@@ -1,6 +1,6 @@
 #include "web/swarm_poll.h"
 
-#include "common/command.h"
+#include "common/monotonic.h"
 #include "common/side_thread.h"
 #include "operate/node_health.h"
 
@@ -77,11 +77,11 @@ ask(asker *a, size_t rank)
 {
     swarm_poll *self = a->poll;
     asked_node *node = &self->nodes[rank];
-    const double begun = command_clock();
+    const double begun = monotonic_seconds();
     const int replies = enquire(self, rank) == P2P_OK;
 
-    a->pause = replies ? 5 * (command_clock() - begun) : 0; /* a slow link is asked less often */
-    if (!side_thread_pause(&a->thread, 0))                  /* after the end of the run, silence is no failure */
+    a->pause = replies ? 5 * (monotonic_seconds() - begun) : 0; /* a slow link is asked less often */
+    if (!side_thread_pause(&a->thread, 0))                      /* after the end of the run, silence is no failure */
         return;
     if (!replies)
         dashboard_lose(self->board, rank, NODE_SILENT);

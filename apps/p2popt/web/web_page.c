@@ -1,5 +1,6 @@
 #include "web/web_page.h"
 
+#include "common/monotonic.h"
 #include "common/progress.h"
 #include "common/signals.h"
 #include "web/event_stream.h"
@@ -156,13 +157,13 @@ await_browser(void)
 void
 web_page_close(web_page *self, const char *end)
 {
-    const double deadline = command_clock() + LAST_EVENT_SECONDS;
+    const double deadline = monotonic_seconds() + LAST_EVENT_SECONDS;
     const int finished = strcmp(end, "rounds") == 0 || strcmp(end, "tolerance") == 0;
 
     if (self->board == NULL)
         return;
     dashboard_end(self->board, end);
-    while (server.streams.open > 0 && command_clock() < deadline)
+    while (server.streams.open > 0 && monotonic_seconds() < deadline)
         poll(NULL, 0, LOOK_MILLISECONDS);
     if (finished && server.streams.complete == 0 && isatty(STDERR_FILENO) && tcgetpgrp(STDIN_FILENO) == getpgrp())
         await_browser();
