@@ -54,7 +54,7 @@ seconds_of_masks(size_t sites)
 {
     const size_t words = p2pi_fixed_words(0);
     uint64_t *share = bench_memory(ENTRIES * words * sizeof *share);
-    p2pi_pair_masks *masks[SITES_MAX];
+    p2pi_pair_masks *masks[SITES_MAX] = { NULL };
     double seconds;
 
     for (size_t rank = 0; rank < sites; rank++)

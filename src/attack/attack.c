@@ -92,8 +92,9 @@ normal_quantile(double probability)
 static double
 alie_shift(const p2pi_attack_scene *scene)
 {
+    const size_t majority = scene->nodes / 2 + 1;
     double honest = (double)(scene->nodes - scene->attackers);
-    double supporters = (double)(scene->nodes / 2 + 1) - (double)scene->attackers;
+    double supporters = (double)majority - (double)scene->attackers;
 
     return normal_quantile((honest - supporters) / honest);
 }

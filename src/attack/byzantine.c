@@ -77,7 +77,7 @@ p2pi_role_new(p2pi_role **out, const char *text, size_t nodes, size_t rank)
 {
     const char *list = strrchr(text, '@');
     const size_t length = list != NULL ? (size_t)(list - text) : strlen(text);
-    char attack[P2P_TEXT_MAX] = "";
+    char attack[P2P_TEXT_MAX];
     p2p_status st;
 
     *out = NULL;
@@ -85,7 +85,7 @@ p2pi_role_new(p2pi_role **out, const char *text, size_t nodes, size_t rank)
         return p2p_fail(P2P_EPARSE, "byzantine \"%.40s...\": longer than %zu characters", text, sizeof attack - 1);
     if ((*out = calloc(1, sizeof **out + nodes)) == NULL)
         return p2pi_fail_memory("byzantine", nodes);
-    memcpy(attack, text, length);
+    snprintf(attack, sizeof attack, "%.*s", (int)length, text);
     snprintf((*out)->name, sizeof(*out)->name, "byzantine \"%s\"", attack);
     (*out)->nodes = nodes;
     (*out)->rank = rank;

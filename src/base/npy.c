@@ -253,7 +253,7 @@ p2pi_npy_write(const p2pi_npy *self, FILE *stream)
     padding = 63 - ((int)sizeof start + len) % 64;
     p2pi_write_bytes(&w, magic, sizeof magic);
     p2pi_write_uint(&w, 1, 2); /* version 1.0 */
-    p2pi_write_uint(&w, (uint64_t)(len + padding + 1), 2);
+    p2pi_write_uint(&w, (uint64_t)len + (uint64_t)padding + 1, 2);
     fwrite(start, 1, sizeof start, stream);
     fprintf(stream, "%s%*s\n", dictionary, padding, "");
 }

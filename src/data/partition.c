@@ -443,7 +443,7 @@ partition_kept(const rule_vt *rule, const partition_param *param, const p2pi_dec
                p2pi_partition *out)
 {
     const size_t kept = m->rows - held;
-    size_t *row = malloc(m->rows * sizeof *row);
+    size_t *row = calloc(m->rows, sizeof *row);
     double *labels = malloc(kept * sizeof *labels);
     uint32_t *sites = malloc(kept * sizeof *sites);
     const p2pi_deck rest = { kept, labels, m->classes, { m->sites.column, m->sites.count, m->sites.names, sites } };

@@ -105,13 +105,14 @@ softmax_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
     double sum = 0, squares;
 
     while (p2pi_pick_next(&b.pick, m, s->most)) {
+        const size_t count = b.pick.count;
         double right[P2PI_BLOCK], part;
 
         scores(s, &b, x, s->z);
-        for (size_t i = 0; i < b.pick.count; i++)
+        for (size_t i = 0; i < count; i++)
             right[i] = s->z[label_of(s, &b, i) * s->most + i];
         exponentials(s, &b);
-        P2PI_SUM(part, b.pick.count, i, b.largest[i] + log(b.sum[i]) - right[i]);
+        P2PI_SUM(part, count, i, b.largest[i] + log(b.sum[i]) - right[i]);
         sum += part;
     }
     P2PI_SUM(squares, s->k * s->p, i, x[i] * x[i]);

@@ -134,7 +134,7 @@ line_search(smooth_search *s, int *moved)
     const double slope = p2p_vec_dot(view(d, s->g), view(d, s->step));
     const double norm = p2p_vec_norm2(view(d, s->g)), rounding = 256 * DBL_EPSILON * fabs(s->value);
     const double shortest = 1e-40; /* a singular Hessian gives a very long step */
-    double length, value;
+    double length, value = s->value;
     p2p_status st;
 
     *moved = 0;

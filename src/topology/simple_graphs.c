@@ -26,7 +26,7 @@ path_laplacian(size_t nodes, double *low, double *high)
 static void
 ring_laplacian(size_t nodes, double *low, double *high)
 {
-    double s = sin(M_PI / (double)nodes), t = sin(M_PI * (double)(nodes / 2) / (double)nodes);
+    double s = sin(M_PI / (double)nodes), t = sin(M_PI * floor((double)nodes / 2) / (double)nodes);
 
     *low = 4 * s * s;
     *high = 4 * t * t;

@@ -82,7 +82,7 @@ take_key(const char *line, const char *name, char key[KEY_LEN + 1])
         return 0;
     at += strspn(at, " \t");
     quote = *at++;
-    if ((quote != '"' && quote != '\'') || memchr(at, quote, strlen(at)) != at + KEY_LEN)
+    if ((quote != '"' && quote != '\'') || strchr(at, quote) != at + KEY_LEN)
         return 0;
     memcpy(key, at, KEY_LEN);
     key[KEY_LEN] = '\0';

@@ -337,7 +337,6 @@ estimators_run(const char *path, const json_t *file)
     const char *kind = json_string_value(json_object_get(json_object_get(file, "problem"), "kind"));
     double worst = 0;
     char name[256];
-    p2p_status st;
 
     /* dqsgd with compressors of a kind. */
     if (method != NULL && strcmp(method, "dqsgd-mlmc") == 0)
@@ -362,7 +361,7 @@ estimators_run(const char *path, const json_t *file)
     c.batch.size = (size_t)json_integer_value(json_object_get(json_object_get(file, "params"), "batch"));
     take_levels(&c);
     method_spec(&c, method);
-    if ((st = run_both(&c, &worst)) != P2P_OK)
+    if (run_both(&c, &worst) != P2P_OK)
         golden_report(GOLDEN_FAIL, name, worst, "%s", p2p_last_error());
     else
         golden_report(worst <= 1e-9 ? GOLDEN_PASS : GOLDEN_FAIL, name, worst, NULL);

@@ -302,11 +302,10 @@ run(const char *path, const json_t *file)
     system_case c = { .file = file };
     double worst = 0;
     char name[256];
-    p2p_status st;
 
     now = 0;
     golden_name(name, sizeof name, path, -1);
-    if ((st = systems[which(file)].run(&c, &worst)) != P2P_OK)
+    if (systems[which(file)].run(&c, &worst) != P2P_OK)
         golden_report(GOLDEN_FAIL, name, worst, "%s", p2p_last_error());
     else
         golden_report(worst <= 1e-9 ? GOLDEN_PASS : GOLDEN_FAIL, name, worst, NULL);

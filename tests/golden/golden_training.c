@@ -244,7 +244,6 @@ training_run(const char *path, const json_t *file)
     static training_case c;
     double worst = 0;
     char name[256];
-    p2p_status st;
 
     memset(&c, 0, sizeof c);
     c.file = file;
@@ -259,7 +258,7 @@ training_run(const char *path, const json_t *file)
         golden_report(GOLDEN_SKIP, name, NAN, "%s", c.as.method);
         return;
     }
-    if ((st = open_problems(&c)) != P2P_OK || (st = run(&c, c.as.topology, &worst)) != P2P_OK)
+    if (open_problems(&c) != P2P_OK || run(&c, c.as.topology, &worst) != P2P_OK)
         golden_report(GOLDEN_FAIL, name, worst, "%s", p2p_last_error());
     else
         golden_report(worst <= 1e-9 ? GOLDEN_PASS : GOLDEN_FAIL, name, worst, NULL);

@@ -313,7 +313,6 @@ vi_run(const char *path, const json_t *file)
     const char *compressor = json_string_value(json_object_get(file, "compressor"));
     double worst = 0;
     char name[256];
-    p2p_status st;
 
     memset(&c, 0, sizeof c);
     c.file = file;
@@ -328,7 +327,7 @@ vi_run(const char *path, const json_t *file)
     allocate(&c);
     set_spec(&c);
     method_spec(&c, find_method(method));
-    if ((st = run_both(&c, &worst)) != P2P_OK)
+    if (run_both(&c, &worst) != P2P_OK)
         golden_report(GOLDEN_FAIL, name, worst, "%s", p2p_last_error());
     else
         golden_report(worst <= 1e-9 ? GOLDEN_PASS : GOLDEN_FAIL, name, worst, NULL);

@@ -36,7 +36,8 @@ __wrap_crypto_stream_chacha20(uint8_t *out, unsigned long long len, const uint8_
 {
     mask *m = masks;
 
-    while (m < masks + mask_count && (memcmp(m->key, key, sizeof m->key) || memcmp(m->nonce, nonce, sizeof m->nonce)))
+    while (m < masks + mask_count &&
+           (memcmp(m->key, key, sizeof m->key) != 0 || memcmp(m->nonce, nonce, sizeof m->nonce) != 0))
         m++;
     if (m == masks + mask_count && ++mask_count == MASKS_MAX)
         ck_abort_msg("too many masks");

@@ -101,7 +101,7 @@ read_long(const lane_source *s, lane l)
 INLINE void
 read_words(const lane_source *s, lane *l, int count)
 {
-    uint64_t word[LANES];
+    uint64_t word[LANES] = { 0 };
 
     for (int k = 0; k < count; k++)
         word[k] = peek(s, l[k].at) | UINT64_C(1) << 63; /* the place of this bit counts the shifts */

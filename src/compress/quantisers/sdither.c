@@ -74,7 +74,7 @@ least_squares_scale(p2pi_quantiser *self, p2p_view y)
 
         sdither_quantise(self, at, part, symbol);
         for (size_t i = 0; i < part.dim; i++) {
-            double q = (symbol[i] + 1) / 2;
+            double q = (symbol[i] + 1) >> 1;
 
             product[i % 16] += fabs(p2p_vec_get(part, i)) * q;
             square[i % 16] += q * q;

@@ -172,7 +172,7 @@ p2pi_quarantine_slept(p2pi_quarantine *self, double seconds)
 static int
 skips_backlog(record *r, double now)
 {
-    if (r->backlog < 1 || r->bucket - LEAK * (now - r->filled_at) < CAPACITY / 4)
+    if (r->backlog < 1 || r->bucket - LEAK * (now - r->filled_at) < CAPACITY / 4.0)
         return 0;
     r->backlog--;
     return 1;
