@@ -3,32 +3,33 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 check "the code keeps to src/layers" "$SRCDIR/tools/check-layers"
 
-begin() { rm -rf src && mkdir -p src/method && echo "$1" >exceptions; }
+begin() { rm -rf src && mkdir -p src/method && : >exceptions; }
 # define NAME STATEMENT [TIMES]: a file with the function p2pi_NAME.
 define() { { printf 'void\np2pi_%s(void)\n{\n' "$1"; yes "    $2" | head -n "${3:-1}"; echo '}'; } >"src/method/$1.c"; }
-passes() { awk -f "$SRCDIR/tools/code-structure.awk" exceptions src/method/* >found; }
+passes() { awk -f "$SRCDIR/tools/c-code.awk" -f "$SRCDIR/tools/code-structure.awk" exceptions src/method/* >found; }
 finds() { ! passes && said found "$@"; }
 
 begin && define a 'p2pi_b();' && define b 'p2pi_a();'
 check "a cycle of calls is found" finds "cycle of 2 files" "src/method/b.c -> src/method/a.c (p2pi_a)"
 echo 'cycle src/method/a.c src/method/b.c: a reason' >exceptions
-check "a listed cycle passes" passes
-define b 'puts("p2pi_a()"); /* p2pi_a() */'
-check "comments and texts are no calls, and an unused exception is found" finds "no such cycle"
-begin 'cycle src/method/a.c src/method/b.c src/method/c.c src/method/d.c: a reason'
-define a 'p2pi_b();' && define b 'p2pi_c();' && define c 'p2pi_d();' && define d 'p2pi_a();'
-check "a cycle of four files cannot be listed" finds "cycle of 4 files"
+check "a cycle has no exception" finds "cycle of 2 files" 'expected "include FILE HEADER: REASON"'
+begin && define a 'p2pi_b();' && define b 'puts("p2pi_a()"); /* p2pi_a() */'
+check "comments and texts are no calls" passes
+begin && define a 'p2pi_b();' && define b 'p2pi_c();' && define c 'p2pi_d();' && define d 'p2pi_a();'
+check "a cycle of four files is found" finds "cycle of 4 files"
 begin && echo '#include "method/b.h"' >src/method/a.h && echo '#include "method/a.h"' >src/method/b.h
 check "a cycle of includes is found" finds "cycle of 2 files"
 begin && echo '#include "base/fail.h"' >src/method/a.c
 check "a private header in a method is found" finds "includes base/fail.h"
-begin && define a 'step();' 58
-check "long functions are found" finds "p2pi_a has 61 lines" "0 of 1 functions"
+begin && define a 'step();' 78
+check "long functions are found" finds "p2pi_a has 81 lines" "0 of 1 functions"
+define a 'step();' 77
+check "a function may have 80 lines" eval 'finds "0 of 1 functions" && ! grep "has 80 lines" found'
 
 # ---- whole trees. Each test adds one line to a tree that passes.
 
 # add FILE LINE
-add() { mkdir -p "tree/${1%/*}" && echo "$2" >>"tree/$1"; }
+add() { mkdir -p "tree/${1%/*}" && printf '%b\n' "$2" >>"tree/$1"; }
 tree() {
     rm -rf tree && mkdir -p tree/src tree/tests tree/examples tree/bench && : >tree/src/layer-exceptions
     printf '%s\n' 'base:' 'transport: base' 'model: base' 'node: base' \
@@ -38,7 +39,7 @@ tree() {
     add src/base/os/os_memory.h '#include <malloc.h>'
     add src/base/os/os_memory.c 'int advice = madvise(0, 0, 0);'
     add src/transport/endpoint.c '#include "base/os/os_memory.h"'
-    add src/model/model.h '#include "base/fail.h"'
+    add src/model/model.h '#include "base/fail.h"\ntypedef struct {\n    int size;\n} shape;\nstruct plan {\n};'
     add src/node/core/inbox.h '#include "base/fail.h"'
     add src/node/core/outbox.h '#include "node/core/inbox.h"'
     add src/node/membership/members.h '#include "node/core/inbox.h"'
@@ -49,8 +50,9 @@ tree() {
     add apps/lab/lab.c 'int sent = child_signal(0, 0) + link->wait(0);'
     add apps/p2popt/common/child.c 'int pid = fork();'
     add apps/p2popt/common/signals.c 'int set = sigaction(0, 0, 0);'
+    add apps/tool/draw.c 'void\ndraw_all(void)\n{\n    read_all();\n}'
 }
-tree_passes() { SRCDIR=$work/tree "$SRCDIR/tools/check-layers" >found; }
+tree_passes() { env SRCDIR="$work/tree" "$SRCDIR/tools/check-layers" >found; }
 # refuses FILE LINE MESSAGE
 refuses() { tree && add "$1" "$2" && ! tree_passes && said found "$3"; }
 
@@ -86,4 +88,47 @@ for call in signal sigaction sigprocmask pthread_sigmask raise; do
     check "only signals.c may call $call" \
         refuses apps/p2popt/common/child.c "int n = $call(0);" "a function of apps/p2popt/common/signals.c"
 done
+check "a cycle in a program is found" refuses apps/tool/read.c 'void\nread_all(void)\n{\n    draw_all();\n}' "cycle of 2 files"
+# accepts FILE LINE
+accepts() { tree && add "$1" "$2" && { tree_passes || ! cat found; }; }
+
+form=0
+while read -r line; do
+    check "a second type of a name is found, form $((form += 1))" refuses apps/lab/lab.c "$line" "is also in"
+done <<'END'
+typedef struct {\n    int rows;\n} shape;
+typedef enum { ROUND, FLAT } shape;
+typedef int shape[2];
+typedef int shape __attribute__((vector_size(64)));
+typedef void shape(int rows,\n    int cols);
+typedef void (*shape)(int rows);
+union shape {\n};
+typedef int plan;
+END
+check "a declaration is no second type" accepts src/base/fail.h 'typedef struct plan plan;\nstruct plan;'
+
+while read -r line; do
+    check "a nested ?: is found: ${line%%\\*}" refuses examples/embed.c "$line" "nested ?:"
+done <<'END'
+x = a ? 1 : b ? 2 : 3;
+x = a ? b ? 1 : 2 : 3;
+x = a ? 1\n    : b ? 2\n        : 3;
+x = a ? (b ? 1 : 2) : 3;
+x = a ? 1 : f(2, g(b ? 3 : 4));
+x = a ? y = 1, b ? 2 : 3 : 4;
+x = a ? 1 : v[b ? 2 : 3];
+x = a ? p : (point){ .y = 1, .z = b ? 2 : 3 };
+x = f(a ? 1 : 2, 3) >= 4 ? 5 : 6;
+#define SIGN(x) ((x) < 0 ? -1 \\\n    : (x) > 0 ? 1 : 0)
+END
+while read -r line; do
+    check "a ?: beside another one passes: ${line%%\\*}" accepts examples/embed.c "$line"
+done <<'END'
+x = f(a ? 1 : 2, b ? 3 : 4) + (c ? 5 : 6);
+int x = a ? 1 : 2, y = b ? 3 : 4;
+v[a ? 1 : 2] += b ? 3 : 4;
+if (a ? b : c)\n    return d ? 1 : 2;
+x = a ? '?' : f("b ? 1 : 2"); /* c ? 3 : 4 */
+#define ONE a ? 1 : 2\n#define TWO b ? 3 : 4
+END
 plan

@@ -1,8 +1,9 @@
 # A private installation, and a user who is not root, for the examples of the README. Sourced after swarm_lib.sh.
+# shellcheck shell=sh disable=SC2154 # It shares variables with the script that sources it.
 readme=$SRCDIR/README.md
 root=$work/root
 
-installs() { MAKEFLAGS= make -s -C "$BUILDDIR" install DESTDIR="$root"; }
+installs() { MAKEFLAGS='' make -s -C "$BUILDDIR" install DESTDIR="$root"; }
 check "make install succeeds" installs
 installed() { dirname "$(find "$root" -name "$1" ! -path '*/bash-completion/*' ! -type d)"; }
 

@@ -1,30 +1,13 @@
 # Reads C files in the format of .clang-format and reports long functions and cycles between the files of a module.
 #
-#     awk -f code-structure.awk EXCEPTIONS FILE...
+#     awk -f c-code.awk -f code-structure.awk EXCEPTIONS FILE...
 #
 # A file depends on another if it includes it, or if it uses a function or a table that the other defines.
 # The format of EXCEPTIONS is described in src/layer-exceptions.
-BEGIN { LONGEST = 60; SHORT = 25; SHORT_SHARE = 0.9; CYCLE_MOST = 3 }
+BEGIN { LONGEST = 80; SHORT = 25; SHORT_SHARE = 0.9 }
 
 function complain(text) { print text; failed = 1 }
 function module_of(path,    part) { split(path, part, "/"); return part[2] }
-
-# The line without comments and literals.
-function code_of(line,    code, token) {
-    if (in_comment)
-        line = "/*" line
-    in_comment = 0
-    while (match(line, /\/\*|"([^"\\]|\\.)*"|'([^'\\]|\\.)*'/)) {
-        code = code substr(line, 1, RSTART - 1)
-        token = substr(line, RSTART, RLENGTH)
-        line = substr(line, RSTART + RLENGTH)
-        if (token == "/*") {
-            in_comment = !index(line, "*/")
-            line = in_comment ? "" : substr(line, index(line, "*/") + 2)
-        }
-    }
-    return code line
-}
 
 function depend(from, to, cause) {
     if (from != to && module_of(from) == module_of(to) && !((from, to) in edge)) {
@@ -58,18 +41,14 @@ function check_cycle(first,    i, members, count) {
             count++
             checked[file[i]]
         }
-    if (!(members in allowed) || count > CYCLE_MOST)
-        complain("cycle of " count " files:" members causes_of(members))
-    delete allowed[members]
+    complain("cycle of " count " files:" members causes_of(members))
 }
 
 FILENAME == ARGV[1] {
-    if ($0 ~ /^cycle [^:]+: ./)
-        allowed[substr($0, 6, index($0, ":") - 6)]
-    else if ($0 ~ /^include [^ ]+ [^ ]+: ./)
+    if ($0 ~ /^include [^ ]+ [^ ]+: ./)
         private[$2, $3]
     else if ($0 !~ /^(#|$)/)
-        complain(FILENAME ":" FNR ": expected \"cycle FILE...: REASON\" or \"include FILE HEADER: REASON\"")
+        complain(FILENAME ":" FNR ": expected \"include FILE HEADER: REASON\"")
     next
 }
 
@@ -77,7 +56,7 @@ FNR == 1 { file[++files] = here = FILENAME }
 
 /^#include ["<]/ {
     header = substr($2, 2, length($2) - 2)
-    depend(here, "src/" header, "#include")
+    depend(here, (here ~ /^src/ ? "src" : "apps/" module_of(here)) "/" header, "#include")
     if (module_of(here) == "method" && $2 ~ /^"|\// && $2 !~ /^("method\/[^.]|<p2popt\/|<sys\/)/ &&
         !((FILENAME, header ":") in private))
         complain(FILENAME ": includes " header ": methods may include only public headers and method/")
@@ -86,9 +65,11 @@ FNR == 1 { file[++files] = here = FILENAME }
 { $0 = code_of($0) }
 
 # A function is counted from the line of its name to its closing brace.
-/^[A-Za-z_][A-Za-z0-9_]*\(/ { name = substr($0, 1, index($0, "(") - 1); begun = FNR }
-/^\{/ { in_function = 1; home[name] = here }
-/^const [a-z0-9_]+ p2pi?_[a-z0-9_]+(\[.*\])? =/ { sub(/\[.*/, "", $3); home[$3] = here }
+/^[A-Za-z_][A-Za-z0-9_]*\(/ { name = substr($0, 1, index($0, "(") - 1); begun = FNR; is_static = previous ~ /static|INLINE/ }
+{ previous = $0 }
+/^\{/ { in_function = 1 }
+/^\{/ && !is_static { home[name] = here }
+/^const [a-z0-9_]+ [a-z0-9_]+(\[.*\])? =/ { sub(/\[.*/, "", $3); home[$3] = here }
 /^\}/ && in_function {
     in_function = 0
     lines = FNR - begun + 1
@@ -101,7 +82,7 @@ FNR == 1 { file[++files] = here = FILENAME }
 # A declaration in a header is no use.
 FILENAME !~ /\.h$/ || in_function {
     for (i = split($0, word, /[^A-Za-z0-9_]+/); i > 0; i--)
-        if (word[i] ~ /^p2pi?_/)
+        if (word[i] ~ /_/)
             uses[here, word[i]]
 }
 
@@ -114,8 +95,6 @@ END {
     for (i = 1; i <= files; i++)
         if ((file[i], file[i]) in reaches && !(file[i] in checked))
             check_cycle(file[i])
-    for (members in allowed)
-        complain(ARGV[1] ": no such cycle:" members)
     if (short < SHORT_SHARE * functions)
         complain(short " of " functions " functions have fewer than " SHORT " lines, expected " 100 * SHORT_SHARE " %")
     exit failed
