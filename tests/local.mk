@@ -66,6 +66,7 @@ once = \
 	%D%/python-extras.sh \
 	%D%/random.sh \
 	%D%/layers.sh \
+	%D%/changed-files.sh \
 	%D%/linking.sh \
 	%D%/installed.sh \
 	%D%/man.sh \
