@@ -20,6 +20,7 @@
 #include "swarm/description.h"
 #include "swarm/granularity.h"
 #include "swarm/tolerate.h"
+#include "topology/graph_paths.h"
 #include "transport/endpoint.h"
 
 #include <math.h>
@@ -323,6 +324,25 @@ p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
     if (strcmp(key, "rounds") == 0)
         return follow_rounds(self);
     return follow_defaults(self);
+}
+
+p2p_status
+p2p_swarm_map_paths(p2p_swarm *self, p2p_path_fn *map, void *user)
+{
+    static const char *const graph_keys[] = { "topology", "mixing" };
+    p2p_status st = self != NULL && map != NULL ? P2P_OK : p2pi_fail_null(__func__);
+
+    for (size_t k = 0; k < 2 && st == P2P_OK; k++) {
+        const size_t i = (size_t)(find(graph_keys[k]) - keys);
+        const unsigned line = self->line[i];
+        p2p_text spec;
+
+        strcpy(spec.s, self->text[i]);
+        if ((st = p2pi_graph_paths_map(graph_keys[k], &spec, map, user)) == P2P_OK)
+            st = store(self, i, spec.s);
+        self->line[i] = line;
+    }
+    return st;
 }
 
 p2p_status

@@ -12,8 +12,27 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { FILE_LIMIT = 64 << 20 };
+
+/* A file beside the description takes precedence over one in the working folder. */
+static p2p_status
+look_beside(void *description, p2p_text *path)
+{
+    const char *file = description, *slash = strrchr(file, '/');
+    char beside[4096];
+
+    if (slash == NULL || path->s[0] == '/')
+        return P2P_OK;
+    snprintf(beside, sizeof beside, "%.*s/%s", (int)(slash - file), file, path->s);
+    if (access(beside, F_OK) != 0)
+        return P2P_OK;
+    if (strlen(beside) >= sizeof path->s)
+        return p2p_fail(P2P_ENOSPC, "%.80s...: expected a path of fewer than %d bytes", beside, P2P_TEXT_MAX);
+    strcpy(path->s, beside);
+    return P2P_OK;
+}
 
 p2p_status
 p2p_swarm_read(p2p_swarm **out, const char *path)
@@ -28,7 +47,9 @@ p2p_swarm_read(p2p_swarm **out, const char *path)
         return p2pi_fail_null(__func__);
     if ((st = p2pi_file_read(path, FILE_LIMIT, &text, &len)) != P2P_OK)
         return st;
-    st = p2pi_swarm_parse(out, path, text, len);
+    if ((st = p2pi_swarm_parse(out, path, text, len)) == P2P_OK &&
+        (st = p2p_swarm_map_paths(*out, look_beside, (void *)path)) != P2P_OK)
+        p2p_swarm_destroy(out);
     free(text);
     return st;
 }

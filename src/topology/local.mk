@@ -25,6 +25,7 @@ libcore_la_SOURCES += \
 	%D%/files/list_guess.c \
 	%D%/generator.c %D%/generator.h \
 	%D%/geometric.c \
+	%D%/graph_paths.c %D%/graph_paths.h \
 	%D%/graph.h \
 	%D%/lattice_graphs.c \
 	%D%/listed_edges.c \

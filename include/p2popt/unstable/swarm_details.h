@@ -3,6 +3,7 @@
 #define P2POPT_SWARM_DETAILS_H
 
 #include <p2popt/swarm.h>
+#include <p2popt/unstable/topology_details.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -36,6 +37,13 @@ P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
  */
 P2P_API p2p_status p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes,
                                      double *weights);
+
+/**
+ * Call `map` for each file that the keys topology and mixing name. The description may be in use.
+ *
+ * @return P2P_OK; P2P_EINVAL, P2P_ENOSPC: a new path does not fit into its spec; an error of `map`.
+ */
+P2P_API p2p_status p2p_swarm_map_paths(p2p_swarm *self, p2p_path_fn *map, void *user);
 
 /** Endpoint of a node, or NULL. */
 P2P_API const char *p2p_swarm_endpoint(const p2p_swarm *self, size_t rank);

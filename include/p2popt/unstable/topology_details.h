@@ -2,6 +2,7 @@
 #ifndef P2POPT_TOPOLOGY_DETAILS_H
 #define P2POPT_TOPOLOGY_DETAILS_H
 
+#include <p2popt/option.h>
 #include <p2popt/topology.h>
 #include <stdio.h>
 
@@ -105,6 +106,9 @@ P2P_API p2p_status p2p_topology_cut(const p2p_topology *self, size_t most, uint3
 
 /** 64-bit hash (FNV-1a) of edges and weights, for the swarm's fingerprint. The same on every machine. */
 P2P_API uint64_t p2p_topology_hash(const p2p_topology *self);
+
+/** Gets the path of a graph file, and may replace it by the path of a file with the same content. */
+typedef p2p_status p2p_path_fn(void *user, p2p_text *path);
 
 /** Formats that are written. */
 typedef enum {

@@ -12,6 +12,7 @@
 #include "swarm/catalogue.h"
 #include "swarm/granularity.h"
 #include "swarm/plugins.h"
+#include "topology/graph_paths.h"
 
 #include <p2popt/unstable/listing.h>
 #include <p2popt/unstable/topology_details.h>
@@ -122,17 +123,28 @@ add_plugins(p2pi_hello *hello, const p2pi_description *v)
     return text[0] != '\0' ? p2pi_hello_add(hello, "plug-ins", "%s", text) : P2P_OK;
 }
 
+/* The path of a graph file differs between machines. The hash covers its content. */
+static p2p_status
+leave_out(void *user, p2p_text *path)
+{
+    (void)user;
+    path->s[0] = '\0';
+    return P2P_OK;
+}
+
 /* A refusal names the first of these settings that differs. */
 static p2p_status
 add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 {
     const p2pi_description *v = node->values;
     const p2p_topology *t = node->layout->topology;
-    const char *topology = strncmp(v->topology.s, "file:", 5) == 0 ? "file" : v->topology.s;
+    p2p_text graph = v->topology;
+    const char *topology = strncmp(graph.s, "file:", 5) == 0 ? "file" : graph.s;
     const char *mixing = strncmp(v->mixing.s, "file:", 5) == 0 ? "file" : v->mixing.s;
     p2p_status st;
 
-    if ((st = p2pi_hello_open(hello)) != P2P_OK || (st = p2pi_hello_add(hello, "name", "%s", v->name.s)) != P2P_OK ||
+    if ((st = p2pi_graph_paths_map("topology", &graph, leave_out, NULL)) != P2P_OK ||
+        (st = p2pi_hello_open(hello)) != P2P_OK || (st = p2pi_hello_add(hello, "name", "%s", v->name.s)) != P2P_OK ||
         (st = add_spec(hello, node, P2P_FAMILY_METHOD, v->method.s)) != P2P_OK ||
         (st = add_compressor(hello, node, problem)) != P2P_OK ||
         (st = add_spec(hello, node, P2P_FAMILY_AGGREGATOR, v->aggregator.s)) != P2P_OK ||
