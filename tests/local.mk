@@ -94,6 +94,7 @@ once = \
 	%D%/swarm/changed_inputs.sh \
 	%D%/swarm/runs_in_turn.sh \
 	%D%/swarm/folders.sh \
+	%D%/swarm/init_folder.sh \
 	%D%/swarm/site_faults.sh \
 	%D%/swarm/addresses.sh \
 	%D%/swarm/outbound.sh \

@@ -173,9 +173,45 @@ check_all(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
     return P2P_OK;
 }
 
+typedef struct {
+    const char *folder;
+    unsigned count;
+} graph_copies;
+
+/* The copy keeps the suffix, which can decide the format. A name without a file is that of an installed topology. */
+static p2p_status
+copy_graph(void *user, p2p_text *path)
+{
+    graph_copies *copies = user;
+    const char *suffix = strrchr(path->s, '.');
+    FILE *from = fopen(path->s, "rb");
+    output_file copy;
+    p2p_text name;
+    p2p_status st;
+
+    if (from == NULL)
+        return P2P_OK;
+    snprintf(name.s, sizeof name.s, "graph-%u%.32s", copies->count++,
+             suffix != NULL && strchr(suffix, '/') == NULL ? suffix : "");
+    if ((st = output_begin(&copy, copies->folder, name.s)) == P2P_OK) {
+        for (int byte; (byte = getc(from)) != EOF;)
+            putc(byte, copy.stream);
+        if (ferror(from))
+            st = p2p_fail(P2P_EIO, "%s: cannot be read: %s", path->s, strerror(errno));
+        else if (!command_is_forced() && access(copy.path, F_OK) == 0)
+            st = p2p_fail(P2P_EIO, "%s: %s; --force replaces it", copy.path, strerror(EEXIST));
+        else
+            st = output_commit(&copy);
+        output_abandon(&copy);
+    }
+    fclose(from);
+    *path = name;
+    return st;
+}
+
 /* The description is written last. */
 static p2p_status
-write_all(const init_request *p, const p2p_swarm *swarm, const p2p_identity *identities)
+write_all(const init_request *p, p2p_swarm *swarm, const p2p_identity *identities)
 {
     char path[PATH_SIZE];
     p2p_status st;
@@ -187,7 +223,9 @@ write_all(const init_request *p, const p2p_swarm *swarm, const p2p_identity *ide
         return p2p_fail(P2P_EIO, "%s: %s; --force replaces it", path, strerror(EEXIST));
     if (makes_keys(p, swarm) && (st = write_certificates(p, identities)) != P2P_OK)
         return st;
-    if ((st = p2p_swarm_write(swarm, path)) != P2P_OK && makes_keys(p, swarm) && !command_is_forced())
+    if ((st = p2p_swarm_map_paths(swarm, copy_graph, &(graph_copies){ .folder = p->output })) == P2P_OK)
+        st = p2p_swarm_write(swarm, path);
+    if (st != P2P_OK && makes_keys(p, swarm) && !command_is_forced())
         remove_certificates(p, p->nodes);
     return st;
 }

@@ -1,0 +1,45 @@
+#!/bin/sh
+# The folder of p2popt init needs no graph file outside it, and its nodes may start in different working folders.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+# node FOLDER RANK DESCRIPTION: start a node in this working folder.
+node() {
+    (cd "$1" && exec "$P2POPT" node --swarm "$3" --certificate "$work/machine/node-$2.cert_secret") >"log-$2" 2>&1 &
+    started="$started $!"
+}
+# travels OPTION...: the office is removed before the nodes start.
+travels() {
+    rm -rf machine && mkdir -p office/other || return 1
+    printf '0 1\n1 2\n' >office/net.txt
+    printf '0 2\n' >office/other/net.txt
+    printf '0 1 0.25\n1 2 0.5\n' >office/weights.edges
+    printf '0 0\n1 0\n2 0\n' >office/places
+    (cd office && "$P2POPT" init --nodes 3 --method dgd --problem quadratic --rounds 5 --port-base 28900 \
+        --output swarm "$@") || return 1
+    mv office/swarm machine && rm -r office
+    node machine 0 swarm.yaml
+    node . 1 machine/swarm.yaml
+    node / 2 "$work/machine/swarm.yaml"
+    for pid in $started; do
+        ends "$pid" 60
+        [ "$status" = 0 ] || ! cat log-* || return 1
+    done
+    started=
+}
+
+check "a topology file travels" travels --topology file:net.txt
+check "so does one with an absolute path and a key" travels --topology "file:component=largest,path=$work/office/net.txt"
+check "so does a mixing file" travels --topology path --mixing file:weights.edges
+check "so do two files of one name" travels --topology periodic:net.txt+other/net.txt
+check "so do positions" travels --topology geometric:file=places
+check "so does the file of a nested spec" travels --topology 'matchings:graph=(file:net.txt,component=largest)'
+
+printf '0 1\n1 2\n' >net.txt
+mkdir taken && echo mine >taken/graph-0.txt
+prepare() { "$P2POPT" init --nodes 3 --topology file:net.txt --problem quadratic "$@" 2>said; }
+check "a copy replaces no file" eval '! prepare --output taken && said said "--force" && [ "$(ls taken)" = graph-0.txt ]'
+check "unless --force is given" eval 'prepare --output taken --force && cmp net.txt taken/graph-0.txt'
+mv taken a,b
+check "a folder that does not fit into a spec is named" \
+    eval '! "$P2POPT" node --swarm a,b/swarm.yaml --certificate a,b/node-0.cert_secret 2>said && said said "without a comma"'
+plan
