@@ -104,9 +104,12 @@ def gathered(handle: Any, gather: Gather, rank: int, nodes: int, **names: str | 
     return _start(handle, call, **names)
 
 
-def _interruptible(start: Callable[[], tuple[int, Seat]]) -> tuple[int, Seat]:
-    """Python handles Ctrl-C only between calls of the library, so another thread makes a long call."""
-    result: concurrent.futures.Future[tuple[int, Seat]] = concurrent.futures.Future()
+def interruptible(start: Callable[[], Any], seconds: float | None = None) -> Any:
+    """Python handles Ctrl-C only between calls of the library, so another thread makes a long call.
+
+    If the call has not ended after `seconds`, it continues, and the result is None.
+    """
+    result: concurrent.futures.Future[Any] = concurrent.futures.Future()
 
     def call() -> None:
         try:
@@ -114,8 +117,11 @@ def _interruptible(start: Callable[[], tuple[int, Seat]]) -> tuple[int, Seat]:
         except Exception as error:
             result.set_exception(error)
 
-    threading.Thread(target=call, daemon=True).start()
-    return result.result()
+    try:
+        threading.Thread(target=call, daemon=True).start()
+    except RuntimeError:  # Python 3.12 starts no thread while the program ends
+        call()
+    return result.result() if concurrent.futures.wait([result], seconds).done else None
 
 
 def launched(handle: Any, interface: str | None) -> tuple[int, Seat]:
@@ -126,7 +132,7 @@ def launched(handle: Any, interface: str | None) -> tuple[int, Seat]:
         def call(launch: Any) -> None:
             check(lib.p2p_swarm_launched(handle, launch))
 
-        return _interruptible(lambda: _start(handle, call, interface=interface))
+        return interruptible(lambda: _start(handle, call, interface=interface))
     seconds = float(text(lib.p2p_swarm_get(handle, b"connect-timeout")))
     gather = StoreGather(_open_store(seconds), found.rank, found.nodes, seconds)
     return gathered(

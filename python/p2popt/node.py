@@ -16,6 +16,7 @@ from typing import Any, Callable, Mapping, Sequence
 import numpy as np
 from numpy.typing import ArrayLike
 
+from ._launch import interruptible
 from ._library import array_of, ffi, lib, sized, text, vector
 from ._member import delayed_interrupt
 from .errors import InvalidArgument, RunEnded, check
@@ -54,12 +55,6 @@ def open_node(swarm: Swarm, owner: Any, handle: Any, **members: Any) -> None:
         swarm.host.open(owner, handle, config)
 
 
-def _linger() -> float:
-    """Return the seconds for the last messages. After Ctrl-C, a slow link must not delay the exit."""
-    error = sys.exception() or getattr(sys, "last_value", None)
-    return 0.3 if isinstance(error, KeyboardInterrupt) else 60
-
-
 def _is_interrupted() -> bool:
     """Return True during Ctrl-C or sys.exit, and while the program ends with an exception."""
     if isinstance(sys.exception(), (KeyboardInterrupt, SystemExit)):
@@ -67,19 +62,27 @@ def _is_interrupted() -> bool:
     return not threading.main_thread().is_alive() and hasattr(sys, "last_value")
 
 
-def _disconnect(node: Any) -> int:
-    """An interrupted program has not left on purpose, so its restart rejoins the run."""
+def _disconnect(node: Any, then: Callable[[int], None]) -> None:
+    """Wait for the last messages, and call `then` with the status. After Ctrl-C, a slow link must not delay the exit.
+
+    An interrupted program has not left on purpose, so its restart rejoins the run.
+    """
     if _is_interrupted():
         lib.p2p_node_suspend(node)
-    return lib.p2p_node_disconnect(node, _linger())
+    error = sys.exception() or getattr(sys, "last_value", None)
+    linger, patience = (0.3, 5) if isinstance(error, KeyboardInterrupt) else (60, None)
+    interruptible(lambda: then(lib.p2p_node_disconnect(node, linger)), patience)
 
 
-def _destroy(handle: Any, process: int, cleanup: contextlib.ExitStack, *_borrowed: Any) -> None:
+def _destroy(handle: Any, process: int, cleanup: contextlib.ExitStack, *borrowed: Any) -> None:
     """A forked child, such as a data loader, has the node but not its threads."""
-    if os.getpid() == process:
-        _disconnect(handle[0])
+
+    def free(_status: int, _borrowed: Any = borrowed) -> None:
         lib.p2p_node_destroy(handle)
         cleanup.close()
+
+    if os.getpid() == process:
+        _disconnect(handle[0], free)
 
 
 def _layer_table(shapes: Mapping[str, Sequence[int]], formats: Mapping[str, str]) -> list[dict[str, Any]]:
@@ -334,7 +337,7 @@ class Node:
     def disconnect(self) -> None:
         """Leave the swarm without a change of x. The other nodes continue. `report` and `state` remain available."""
         self.swarm.set_user(self, False)
-        check(_disconnect(self._node))
+        _disconnect(self._node, check)
 
     def leave(self) -> None:
         """Disconnect, and write the iterate to x."""

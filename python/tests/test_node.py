@@ -1,11 +1,12 @@
 """Swarm and Node."""
 
 import os
+import signal
 import subprocess
 
 import numpy as np
 import pytest
-from processes import local_swarm, run
+from processes import PATIENCE, context, local_swarm, run, started
 
 import p2popt
 
@@ -23,6 +24,36 @@ def test_nodes_find_the_mean_of_their_targets(dtype):
         assert x == pytest.approx(1.5, abs=1e-5)
         assert (end, report.round) == ("rounds", 100)
         assert report.bytes_out > report.bits_sent / 8 > 0
+
+
+@pytest.mark.parametrize("call", ["close", "disconnect"])
+def test_ctrl_c_ends_the_wait_for_the_last_messages(call):
+    connected, frozen, kept = context.Barrier(3), context.Event(), []
+
+    def interrupted(function):
+        signal.signal(signal.SIGALRM, signal.default_int_handler)
+        signal.setitimer(signal.ITIMER_REAL, 1)
+        with pytest.raises(KeyboardInterrupt):
+            function()
+
+    def send(swarm):
+        x, g = np.zeros(4_000_000), np.ones(4_000_000)  # a message is longer than the buffers of TCP
+        kept.append(node := p2popt.Node(swarm, x, g))  # the return must not close it
+        node.next()
+        connected.wait()
+        if swarm.rank == 1:
+            signal.pause()
+        frozen.wait()
+        interrupted(node.next)
+        interrupted(getattr(node, call))
+        return "interrupted"
+
+    swarm = local_swarm(2, method="sgd:step=1", compressor="identity", round_timeout=1000, search=False)
+    with started(send, swarm) as nodes:
+        connected.wait(PATIENCE)
+        os.kill(nodes[1].pid, signal.SIGSTOP)
+        frozen.set()
+        assert nodes[0].result(patience=50) == "interrupted"  # the messages may take 60 seconds
 
 
 @pytest.mark.parametrize("mu", [1e-3, 0])
