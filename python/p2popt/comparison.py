@@ -88,8 +88,17 @@ def _curve(trials: list[Trial], field: str) -> np.ndarray:
     return np.array([(one.median, one.low, one.high) for one in found]).reshape(-1, 3).T
 
 
+def _table(handle: Any, measure: Measure, format: str) -> str:
+    table, first = ffi.new("char **"), lib.p2p_comparison_standing(handle, 0)
+    check(lib.p2p_comparison_table(handle, _FORMATS[format], measure.text.encode(), table))
+    seeds = f"{first.first_seed} to {first.first_seed + first.seeds - 1}"
+    better = "Higher" if measure.maximise else "Lower"
+    caption = f"Medians of the seeds {seeds}, which the tuning has not used. {better} is better.\n"
+    return text(table[0]) + ("% " if format == "latex" else "\n") + caption
+
+
 class Comparison:
-    """The result of `compare`. Its text is the table.
+    """The result of `compare`. Its text is the table. It can be pickled and copied.
 
     Attributes:
         measure: the text of the measure.
@@ -99,7 +108,8 @@ class Comparison:
     def __init__(
         self, contestants: list[Contestant], measure: Measure, handle: Any, trials: list[list[Trial]]
     ) -> None:
-        self.measure, self._measure, self._handle, self._trials = measure.text, measure, handle, trials
+        self.measure, self._measure, self._trials = measure.text, measure, trials
+        self._tables = {format: _table(handle, measure, format) for format in _FORMATS}
         self.standings = {
             c.label: _standing(lib.p2p_comparison_standing(handle, i), c, i == 0) for i, c in enumerate(contestants)
         }
@@ -108,12 +118,7 @@ class Comparison:
         """Return the table with its caption, as "text", "markdown" or "latex"."""
         if format not in _FORMATS:
             raise InvalidArgument(f"format={format!r}: expected {', '.join(_FORMATS)}")
-        table, first = ffi.new("char **"), lib.p2p_comparison_standing(self._handle, 0)
-        check(lib.p2p_comparison_table(self._handle, _FORMATS[format], self.measure.encode(), table))
-        seeds = f"{first.first_seed} to {first.first_seed + first.seeds - 1}"
-        better = "Higher" if self._measure.maximise else "Lower"
-        caption = f"Medians of the seeds {seeds}, which the tuning has not used. {better} is better.\n"
-        return text(table[0]) + ("% " if format == "latex" else "\n") + caption
+        return self._tables[format]
 
     def __repr__(self) -> str:
         return self.table()

@@ -5,6 +5,7 @@ import logging
 import math
 import os
 import tempfile
+from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -46,7 +47,7 @@ class Model:
         a sparse matrix the features, with one column for each level of a text column.
 
     The methods raise InvalidArgument if a column is missing or a value is invalid, and OSError for a file. Notices
-    about a file or a frame, such as an unknown level, go to the logger "p2popt".
+    about a file or a frame, such as an unknown level, go to the logger "p2popt". A model can be pickled and copied.
 
     Attributes:
         kind: "linear", "relu", "tanh", "rvfl", or "none" if the problem predicts nothing.
@@ -56,9 +57,12 @@ class Model:
         warnings: texts about columns in which the tables of the sites differed.
     """
 
+    _document: bytes | None = None  # the file of a copy of the kind "none", which the library does not read
+
     def __init__(self, handle: Any) -> None:
         self._handle, self._info = handle, lib.p2p_model_describe(handle)
         schema = self._info.schema
+        self._features = schema.features
         named = schema.column_count > 0 and schema.columns[0].name
         self.kind, self.classes = _KINDS[self._info.kind], _classes(schema)
         self.warnings = _texts(self._info.warnings, self._info.warning_count)
@@ -67,7 +71,26 @@ class Model:
 
     def __repr__(self) -> str:
         task = "regression" if self.classes is None else f"{len(self.classes)} classes"
-        return f"<Model: {self.kind}, {self._info.schema.features} features, {task}>"
+        return f"<Model: {self.kind}, {self._features} features, {task}>"
+
+    def __getstate__(self) -> tuple[dict[str, Any], dict[str, bytes]]:
+        """Return the attributes, and the files of `save`."""
+        with tempfile.TemporaryDirectory() as folder:
+            self.save(Path(folder, "model.json"))
+            files = {file.name: file.read_bytes() for file in Path(folder).iterdir()}
+        return {key: value for key, value in vars(self).items() if not isinstance(value, ffi.CData)}, files
+
+    def __setstate__(self, state: tuple[dict[str, Any], dict[str, bytes]]) -> None:
+        attributes, files = state
+        if attributes["kind"] == "none":
+            self._document = files["model.json"]
+            model = Model(new("p2p_model", lib.p2p_model_new, ffi.NULL, ffi.NULL, ffi.NULL))
+        else:
+            with tempfile.TemporaryDirectory() as folder:
+                for name, content in files.items():
+                    Path(folder, name).write_bytes(content)
+                model = load_model(folder)
+        vars(self).update(vars(model), **attributes)
 
     @property
     def arrays(self) -> list[np.ndarray]:
@@ -115,7 +138,10 @@ class Model:
 
     def save(self, path: str | os.PathLike) -> None:
         """Write NAME.json, and NAME.npz for a network. Raises OSError."""
-        check(lib.p2p_model_write(self._handle, os.fsencode(path)))
+        if self._document is None:
+            check(lib.p2p_model_write(self._handle, os.fsencode(path)))
+        else:
+            Path(path).write_bytes(self._document)
 
     def _linear(self) -> list[np.ndarray]:
         if self.kind != "linear":

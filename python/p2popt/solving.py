@@ -14,7 +14,7 @@ from . import _units, results
 from ._data import column_means, data_set
 from ._library import ffi, lib, pointer, sized, text
 from ._swarm_run import SwarmRun
-from .errors import Diverged, InvalidArgument, NotSupported, check, new
+from .errors import Diverged, Error, InvalidArgument, NotSupported, check, new
 from .model import Model
 from .swarm import Swarm
 from .topology import Topology
@@ -125,6 +125,8 @@ def _choose(swarm: Swarm, objective: Any, given: Iterable[str], transport: str) 
 class Result:
     """The result of `solve`.
 
+    It can be pickled and copied. A copy does not contain the rows, so `optimum` and `model` are computed first.
+
     Attributes:
         x: the mean of the iterates of the honest nodes, float64 of shape (dim,).
         value: f(x).
@@ -137,6 +139,8 @@ class Result:
         shares: with a robust aggregator, a dict for each node with its "rank", "weight", "share", "clipped" and
             "rejected"; see SHARES in p2popt-aggregators(7).
     """
+
+    _model_error: Error | None = None  # the reason why a copy has no model
 
     def __init__(self, run: SwarmRun, objective: Any, swarm: Swarm, means: dict[str, float]) -> None:
         last = run.rows[-1]
@@ -156,6 +160,14 @@ class Result:
         sent = _units.format(_units.BITS, self.bits)
         return f"<Result of {self._label}: f = {self.value:.10g} after {self.rounds} rounds, {sent}>"
 
+    def __getstate__(self) -> dict[str, Any]:
+        state = {key: value for key, value in vars(self).items() if not isinstance(value, ffi.CData)}
+        try:
+            state["model"] = self.model
+        except Error as error:
+            state["_model_error"] = error
+        return {**state, "optimum": self.optimum}
+
     @functools.cached_property
     def optimum(self) -> float:
         """f*. The first use runs the solver of `p2popt solve`. NaN: it fails, or f is not convex."""
@@ -169,6 +181,8 @@ class Result:
     @functools.cached_property
     def model(self) -> Model:
         """The model at x, which predicts for new rows. `model.statistics` is its table of coefficients."""
+        if self._model_error is not None:
+            raise self._model_error
         spec = ffi.new("char[]", self._problem.encode())
         training = sized("p2p_training", value=self.value, tolerance=self._tolerance, rounds=self.rounds)
         training.problem, training.ignored, training.tolerated = spec, self._is_byzantine, self._tolerated
