@@ -47,7 +47,7 @@ read_stream(p2p_array *out, FILE *stream, const char *path)
     *out = (p2p_array){ malloc(layout.bytes), npy.rows, npy.cols, npy.axes, npy.type };
     if (out->data == NULL)
         return p2pi_fail_memory(path, layout.bytes);
-    if (fread(out->data, 1, layout.bytes, stream) != layout.bytes)
+    if (p2pi_file_get(stream, out->data, layout.bytes) != layout.bytes)
         return ferror(stream) ? p2p_fail(P2P_EIO, "%s: cannot be read: %s", path, strerror(errno))
                               : p2p_fail(P2P_EPARSE, "%s: the file ends before its last entry", path);
     return convert(out, &layout, path);
@@ -56,7 +56,7 @@ read_stream(p2p_array *out, FILE *stream, const char *path)
 p2p_status
 p2p_array_read(p2p_array *out, const char *path)
 {
-    FILE *stream = fopen(path, "rb");
+    FILE *stream = p2pi_file_open(path);
     p2p_status st;
 
     memset(out, 0, sizeof *out);

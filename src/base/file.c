@@ -14,6 +14,39 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+FILE *
+p2pi_file_open(const char *path)
+{
+    FILE *stream;
+
+    while ((stream = fopen(path, "rbe")) == NULL && errno == EINTR)
+        continue;
+    return stream;
+}
+
+size_t
+p2pi_file_get(FILE *stream, void *bytes, size_t len)
+{
+    size_t got = 0;
+
+    while ((got += fread((char *)bytes + got, 1, len - got, stream)) < len && ferror(stream) && errno == EINTR)
+        clearerr(stream);
+    return got;
+}
+
+int
+p2pi_file_put(int fd, const void *bytes, size_t len)
+{
+    for (size_t done = 0; done < len;) {
+        const ssize_t written = write(fd, (const char *)bytes + done, len - done);
+
+        if (written < 0 && errno != EINTR)
+            return 0;
+        done += written > 0 ? (size_t)written : 0;
+    }
+    return 1;
+}
+
 /* Resolve symbolic links. A path that cannot be resolved is copied unchanged. */
 static p2p_status
 follow(const char *path, char *out, size_t cap)
@@ -53,31 +86,40 @@ open_temporary(char *name, mode_t mode)
     return open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
 }
 
+/* A stream loses its buffer if a signal interrupts its write, so the bytes for a pipe are collected in memory. */
+static FILE *
+begin_in_place(p2pi_new_file *out)
+{
+    while ((out->fd = open(out->path, O_WRONLY | O_APPEND | O_CLOEXEC)) < 0 && errno == EINTR)
+        continue;
+    return out->fd >= 0 ? open_memstream(&out->bytes, &out->len) : NULL;
+}
+
+static FILE *
+begin_temporary(p2pi_new_file *out, mode_t mode)
+{
+    snprintf(out->temporary, sizeof out->temporary, "%s.XXXXXX", out->path);
+    if ((out->fd = open_temporary(out->temporary, mode)) < 0)
+        out->temporary[0] = '\0';
+    return out->fd >= 0 && (mode == P2PI_FILE_UMASK || fchmod(out->fd, mode) == 0) ? fdopen(out->fd, "wb") : NULL;
+}
+
 p2p_status
 p2pi_file_begin(p2pi_new_file *out, const char *path, mode_t mode)
 {
-    int fd, in_place;
-    p2p_status failed;
+    p2p_status st;
 
     memset(out, 0, sizeof *out);
-    if ((failed = follow(path, out->path, sizeof out->path)) != P2P_OK)
-        return failed;
-    in_place = is_no_file(path) || is_no_file(out->path);
-    if (!in_place)
-        snprintf(out->temporary, sizeof out->temporary, "%s.XXXXXX", out->path);
-    if ((fd = in_place ? open(out->path, O_WRONLY | O_APPEND | O_CLOEXEC) : open_temporary(out->temporary, mode)) <
-        0) {
-        out->temporary[0] = '\0';
-        return p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
-    }
-    if ((!in_place && mode != P2PI_FILE_UMASK && fchmod(fd, mode) != 0) || (out->stream = fdopen(fd, "wb")) == NULL) {
-        p2p_status st = p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
-
-        close(fd);
-        p2pi_file_abandon(out);
+    if ((st = follow(path, out->path, sizeof out->path)) != P2P_OK)
         return st;
-    }
-    return P2P_OK;
+    out->stream = is_no_file(path) || is_no_file(out->path) ? begin_in_place(out) : begin_temporary(out, mode);
+    if (out->stream != NULL)
+        return P2P_OK;
+    st = p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
+    if (out->fd >= 0)
+        close(out->fd);
+    p2pi_file_abandon(out);
+    return st;
 }
 
 static void
@@ -103,15 +145,30 @@ p2pi_file_sync(const p2pi_new_file *file)
     return NULL;
 }
 
+/* Returns 0 after an error. */
+static int
+close_stream(p2pi_new_file *file)
+{
+    const int closed = fclose(file->stream) == 0;
+
+    file->stream = NULL;
+    if (file->temporary[0] == '\0') {
+        free(file->bytes);
+        close(file->fd);
+    }
+    return closed;
+}
+
 p2p_status
 p2pi_file_commit(p2pi_new_file *file)
 {
     const int in_place = file->temporary[0] == '\0';
     const char *why = p2pi_file_sync(file);
 
-    if (fclose(file->stream) != 0 && why == NULL)
+    if (why == NULL && in_place && !p2pi_file_put(file->fd, file->bytes, file->len))
         why = strerror(errno);
-    file->stream = NULL;
+    if (!close_stream(file) && why == NULL)
+        why = strerror(errno);
     if (why == NULL && !in_place && rename(file->temporary, file->path) != 0)
         why = strerror(errno);
     if (why != NULL) {
@@ -129,8 +186,7 @@ void
 p2pi_file_abandon(p2pi_new_file *file)
 {
     if (file->stream != NULL)
-        fclose(file->stream);
-    file->stream = NULL;
+        close_stream(file);
     if (file->temporary[0] != '\0')
         unlink(file->temporary);
     file->temporary[0] = '\0';
@@ -144,7 +200,7 @@ read_stream(FILE *stream, const char *path, size_t limit, uint8_t **bytes, size_
     do {
         if (p2pi_grow(path, bytes, &capacity, used + 2, 1) != P2P_OK)
             return P2P_ENOMEM;
-        got = fread(*bytes + used, 1, capacity - used - 1, stream);
+        got = p2pi_file_get(stream, *bytes + used, capacity - used - 1);
         if ((used += got) > limit)
             return p2p_fail(P2P_EIO, "%s: larger than the %zu bytes that are allowed", path, limit);
     } while (got > 0);
@@ -158,7 +214,7 @@ read_stream(FILE *stream, const char *path, size_t limit, uint8_t **bytes, size_
 p2p_status
 p2pi_file_read(const char *path, size_t limit, uint8_t **out, size_t *len)
 {
-    FILE *stream = fopen(path, "rb");
+    FILE *stream = p2pi_file_open(path);
     p2p_status st;
 
     *out = NULL;

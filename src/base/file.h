@@ -1,4 +1,4 @@
-/* Files that appear whole or not at all, and files read whole. */
+/* Files that appear whole or not at all, and files read whole. A signal does not end a wait for a pipe. */
 #ifndef P2PI_FILE_H
 #define P2PI_FILE_H
 
@@ -8,11 +8,14 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-/** A file that is written under a temporary name in its folder. A device or a pipe is written directly. */
+/** A file that is written under a temporary name in its folder. A device or a pipe is written at the end. */
 typedef struct {
     FILE *stream;
     char path[4096];      /* with symbolic links followed, so that these stay */
     char temporary[4104]; /* "": written in place */
+    int fd;               /* in place: the device or the pipe. The stream then writes to the next two members */
+    char *bytes;
+    size_t len;
 } p2pi_new_file;
 
 /** As mode: the permissions that fopen would give. */
@@ -26,6 +29,12 @@ const char *p2pi_file_sync(const p2pi_new_file *file);
 p2p_status p2pi_file_commit(p2pi_new_file *file);
 /** Remove the temporary file. Safe after commit. */
 void p2pi_file_abandon(p2pi_new_file *file);
+
+/** As fopen for reading, and as fread of bytes. */
+FILE *p2pi_file_open(const char *path);
+size_t p2pi_file_get(FILE *stream, void *bytes, size_t len);
+/** Write all bytes. Returns 0 after an error, and sets errno. */
+int p2pi_file_put(int fd, const void *bytes, size_t len);
 
 /** Read a whole file of at most limit bytes. *out is from malloc, and a NUL follows. P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_file_read(const char *path, size_t limit, uint8_t **out, size_t *len);

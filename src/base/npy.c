@@ -9,6 +9,7 @@
 
 #include "base/cursor.h"
 #include "base/fail.h"
+#include "base/file.h"
 
 #include <errno.h>
 #include <string.h>
@@ -213,20 +214,20 @@ p2pi_npy_read(p2pi_npy *out, p2pi_npy_layout *layout, FILE *stream, const char *
     text t = { header, path };
     p2p_status st;
 
-    if (fread(start, 1, 8, stream) != 8)
+    if (p2pi_file_get(stream, start, 8) != 8)
         return short_header(stream, path);
     if (memcmp(start, magic, sizeof magic) != 0)
         return p2p_fail(P2P_EPARSE, "%s: not a .npy file: its first bytes are not \\x93NUMPY", path);
     if (start[6] < 1 || start[6] > 3)
         return p2p_fail(P2P_EPARSE, "%s: .npy version %u.%u: expected 1.0, 2.0 or 3.0", path, start[6], start[7]);
     width = start[6] == 1 ? 2 : 4;
-    if (fread(start + 8, 1, width, stream) != width)
+    if (p2pi_file_get(stream, start + 8, width) != width)
         return short_header(stream, path);
     r = p2pi_reader_of(start + 8, width);
     len = (size_t)p2pi_read_uint(&r, width);
     if (len > HEADER_MAX)
         return p2p_fail(P2P_EPARSE, "%s: .npy header of %zu bytes: expected at most %d", path, len, HEADER_MAX);
-    if (fread(header, 1, len, stream) != len)
+    if (p2pi_file_get(stream, header, len) != len)
         return short_header(stream, path);
     header[len] = '\0';
     memset(out, 0, sizeof *out);

@@ -156,8 +156,8 @@ copy_all(FILE *from, int to)
     char buffer[BUFSIZ];
     size_t got;
 
-    while ((got = fread(buffer, 1, sizeof buffer, from)) > 0)
-        if (write(to, buffer, got) != (ssize_t)got)
+    while ((got = p2pi_file_get(from, buffer, sizeof buffer)) > 0)
+        if (!p2pi_file_put(to, buffer, got))
             return 0;
     return !ferror(from);
 }
@@ -180,7 +180,7 @@ p2pi_origin_open(p2pi_origin *o)
     memcpy(input->file, input->path, sizeof input->file);
     if (stat(input->path, &s) != 0 || !S_ISFIFO(s.st_mode))
         return P2P_OK;
-    if ((pipe = fopen(input->path, "rbe")) == NULL ||
+    if ((pipe = p2pi_file_open(input->path)) == NULL ||
         (o->copy = p2pi_os_shared_file(input->file, sizeof input->file)) < 0 || !copy_all(pipe, o->copy))
         st = p2p_fail(P2P_EIO, "%s: the pipe cannot be copied into memory: %s", input->path, strerror(errno));
     if (pipe != NULL)

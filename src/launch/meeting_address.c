@@ -8,7 +8,6 @@
 #include <p2popt/unstable/units.h>
 
 #include <netdb.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +40,7 @@ await_host(const p2pi_meeting_address *self)
         snprintf(line, sizeof line, "waiting for an address of the host %s, for up to %s", self->host, limit.s);
         if (lookups == NOTICE_AFTER && self->launch->on_log != NULL)
             self->launch->on_log(self->launch->user, 1, self->rank, line);
-        poll(NULL, 0, PAUSE);
+        p2pi_await(-1, PAUSE / 1000.0);
     }
     return P2P_OK;
 }

@@ -3,9 +3,8 @@
 
 #include "base/file.h"
 
-#include <errno.h>
 #include <locale.h>
-#include <string.h>
+#include <stdlib.h>
 
 /* Returns the previous locale of the thread, or 0 without memory. */
 static locale_t
@@ -22,15 +21,17 @@ leave_c_locale(locale_t before)
     freelocale(uselocale(before));
 }
 
+enum { FILE_MAX = 1 << 30 }; /* bytes */
+
 static p2p_status
-load(json_t **out, FILE *stream, const char *path)
+load(json_t **out, const uint8_t *bytes, size_t len, const char *path)
 {
     const locale_t before = enter_c_locale();
     json_error_t error;
 
     if (before == (locale_t)0)
         return p2p_fail(P2P_ENOMEM, "%s: no memory", path);
-    *out = json_loadf(stream, JSON_REJECT_DUPLICATES, &error);
+    *out = json_loadb((const char *)bytes, len, JSON_REJECT_DUPLICATES, &error);
     leave_c_locale(before);
     if (*out == NULL)
         return p2p_fail(P2P_EPARSE, "%s:%d: %s; expected a model.json of p2popt", path, error.line, error.text);
@@ -40,13 +41,13 @@ load(json_t **out, FILE *stream, const char *path)
 p2p_status
 p2pi_json_read(json_t **out, const char *path)
 {
-    FILE *stream = fopen(path, "re");
-    p2p_status st;
+    uint8_t *bytes;
+    size_t len;
+    p2p_status st = p2pi_file_read(path, FILE_MAX, &bytes, &len);
 
-    if (stream == NULL)
-        return p2p_fail(P2P_EIO, "%s: cannot be read: %s", path, strerror(errno));
-    st = load(out, stream, path);
-    fclose(stream);
+    if (st == P2P_OK)
+        st = load(out, bytes, len, path);
+    free(bytes);
     return st;
 }
 

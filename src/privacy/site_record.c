@@ -1,6 +1,7 @@
 #include "privacy/site_record.h"
 
 #include "base/fail.h"
+#include "base/file.h"
 #include "base/json/json_values.h"
 #include "data/row_groups.h"
 #include "wire/short_header.h"
@@ -173,10 +174,12 @@ write_start(FILE *file, const p2p_swarm *swarm, size_t rank, const p2pi_run_fact
                   json_text(p2p_swarm_get(swarm, "data")), "rows", (json_int_t)facts->rows, "cells_digest",
                   facts->cells, "selection_digest", facts->selection, "groups_digest", facts->groups, "file_hash",
                   facts->file, "sites", sites_of(swarm), "disclosure", json_text(disclosure));
+    char *line = json_dumps(start, JSON_COMPACT);
     int written;
 
     begin_line(file);
-    written = json_dumpf(start, file, JSON_COMPACT) == 0 && fputc('\n', file) != EOF && fflush(file) == 0;
+    written = line != NULL && p2pi_file_put(fileno(file), line, strlen(line)) && p2pi_file_put(fileno(file), "\n", 1);
+    free(line);
     json_decref(start);
     return written;
 }
@@ -219,16 +222,17 @@ may_depend_on_rows(p2pi_kind kind)
            kind != P2PI_HEARTBEAT && kind != P2PI_HEALTH;
 }
 
-static void
-write_head(const p2pi_site_record *self, const char *event, size_t receiver, p2pi_kind kind)
+/* rest: the last members of the object. Returns 0 after an error. */
+static int
+write_line(const p2pi_site_record *self, const char *event, size_t receiver, p2pi_kind kind, const char *rest)
 {
-    fprintf(self->file, "{\"time\":\"%s\",\"rank\":%zu,\"event\":\"%s\",\"to\":", format_time(time(NULL)).s,
-            self->rank, event);
+    char line[512], to[32] = "null";
+
     if (receiver < self->nodes)
-        fprintf(self->file, "%zu", receiver);
-    else
-        fputs("null", self->file);
-    fprintf(self->file, ",\"message\":\"%s\"", p2pi_kind_name(kind));
+        snprintf(to, sizeof to, "%zu", receiver);
+    snprintf(line, sizeof line, "{\"time\":\"%s\",\"rank\":%zu,\"event\":\"%s\",\"to\":%s,\"message\":\"%s\",%s}\n",
+             format_time(time(NULL)).s, self->rank, event, to, p2pi_kind_name(kind), rest);
+    return p2pi_file_put(fileno(self->file), line, strlen(line));
 }
 
 static message_tally *
@@ -245,9 +249,8 @@ p2pi_site_record_announce(p2pi_site_record *self, size_t receiver, const uint8_t
 
     if (self == NULL || (t = tally_of(self, receiver, kind = kind_of(message, len)))->is_announced)
         return 1;
-    write_head(self, "first", receiver, kind);
-    fprintf(self->file, ",\"from_rows\":%s}\n", may_depend_on_rows(kind) ? "true" : "false");
-    return t->is_announced = fflush(self->file) == 0;
+    return t->is_announced = write_line(self, "first", receiver, kind,
+                                        may_depend_on_rows(kind) ? "\"from_rows\":true" : "\"from_rows\":false");
 }
 
 void
@@ -272,16 +275,16 @@ p2pi_site_record_sum_up(p2pi_site_record *self)
     for (size_t receiver = 0; receiver <= self->nodes; receiver++)
         for (p2pi_kind kind = P2PI_HELLO; kind < P2PI_KIND_END; kind++) {
             message_tally *t = &self->of[receiver][kind];
+            char rest[200];
 
             if (t->count == 0)
                 continue;
-            write_head(self, "total", receiver, kind);
-            fprintf(self->file, ",\"count\":%llu,\"bytes\":%llu,\"first\":\"%s\",\"last\":\"%s\"}\n",
-                    (unsigned long long)t->count, (unsigned long long)t->bytes, format_time(t->first).s,
-                    format_time(t->last).s);
+            snprintf(rest, sizeof rest, "\"count\":%llu,\"bytes\":%llu,\"first\":\"%s\",\"last\":\"%s\"",
+                     (unsigned long long)t->count, (unsigned long long)t->bytes, format_time(t->first).s,
+                     format_time(t->last).s);
+            write_line(self, "total", receiver, kind, rest);
             t->count = t->bytes = 0;
         }
-    fflush(self->file);
 }
 
 void

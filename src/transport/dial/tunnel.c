@@ -44,12 +44,6 @@ report(p2pi_tunnel *self, const char *trouble)
     pthread_mutex_unlock(&self->lock);
 }
 
-static int
-is_set(const p2pi_os_event *event, int milliseconds)
-{
-    return poll(&(struct pollfd){ event->fd, POLLIN, 0 }, 1, milliseconds) > 0;
-}
-
 static void
 copy(p2pi_tunnel *self, int far)
 {
@@ -96,7 +90,7 @@ work(void *tunnel)
 
         attempt(self);
         pause = 1000 * (p2pi_clock() - began) > PAUSE_MOST ? PAUSE_FIRST : MIN(2 * pause, PAUSE_MOST);
-    } while (!is_set(&self->cancel, pause));
+    } while (!p2pi_await(self->cancel.fd, pause / 1000.0));
     return NULL;
 }
 
@@ -168,7 +162,7 @@ p2pi_tunnel_close(p2pi_tunnel **tunnel, double linger)
         rmdir(self->folder);
     }
     if (self->has_thread) {
-        is_set(&self->idle, (int)(1000 * MAX(linger, 0)));
+        p2pi_await(self->idle.fd, linger);
         p2pi_os_event_set(&self->cancel);
         pthread_join(self->thread, NULL);
     }
