@@ -131,4 +131,10 @@ if (a ? b : c)\n    return d ? 1 : 2;
 x = a ? '?' : f("b ? 1 : 2"); /* c ? 3 : 4 */
 #define ONE a ? 1 : 2\n#define TWO b ? 3 : 4
 END
+for line in 'zmq_ctx_new();' 'zmq_ctx_term(c);' 'zmq_bind(s, e);' 'zmq_connect(s, e);' 'zmq_poll(i, 1, 0);' \
+    'zmq_msg_recv(m, s, 0);' 'int option = ZMQ_CURVE_SERVER;'; do
+    check "a call of ZeroMQ is found: $line" refuses src/transport/zmq/zmq_link.c "$line" "a call of ZeroMQ"
+done
+tree && add src/transport/zmq/zmq_socket.c 'int ended = zmq_ctx_term(0);'
+check "its own file may have such a call" tree_passes
 plan

@@ -3,12 +3,10 @@
 #include "base/fail.h"
 #include "transport/endpoint.h"
 #include "transport/listener.h"
-#include "transport/zmq/zmq_guard.h"
+#include "transport/zmq/zmq_server.h"
 #include "transport/zmq/zmq_socket.h"
 #include "transport/zmq/zmq_tunnel.h"
-#include "transport/zmq/zmq_zap.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,9 +16,7 @@
 enum { FRAME_LIMIT = 2048, LINGER = 1 /* second */ };
 
 struct p2pi_door {
-    void *context, *router;
-    p2pi_zap *zap;
-    p2pi_guard *guard; /* NULL at a relay */
+    p2pi_zmq_server server; /* it has no guard at a relay */
     char address[256];
     size_t accepted; /* connections until the last sweep */
     size_t count;
@@ -35,18 +31,19 @@ fail_for(const p2pi_door *self)
 
 /* ZeroMQ closes the descriptor that it gets. It and the guard need an endpoint with its port. */
 static p2p_status
-listen_at(p2pi_door *self, int listen_fd, size_t guests)
+listen_at(p2pi_door *self, const p2p_identity *identity, int listen_fd, size_t guests)
 {
     char endpoint[32];
     p2p_status st;
     int copy;
 
     snprintf(endpoint, sizeof endpoint, "tcp://0.0.0.0:%u", p2pi_listener_port(listen_fd));
-    if ((st = p2pi_guard_start(&self->guard, self->context, self->zap, self->router, endpoint, guests)) != P2P_OK)
+    if ((st = p2pi_zmq_server_secure(&self->server, identity, 1, endpoint, guests)) != P2P_OK)
         return st;
     if ((copy = fcntl(listen_fd, F_DUPFD_CLOEXEC, 3)) < 0)
         return fail_for(self);
-    if (p2pi_zmq_set(self->router, ZMQ_USE_FD, copy) && zmq_bind(self->router, endpoint) == 0)
+    if (p2pi_zmq_set(self->server.router, ZMQ_USE_FD, copy) &&
+        p2pi_zmq_apply(zmq_bind, self->server.router, endpoint))
         return P2P_OK;
     fail_for(self);
     close(copy);
@@ -64,15 +61,15 @@ p2pi_door_open(p2pi_door **out, const p2p_identity *identity, const char *addres
     if (self == NULL)
         return p2pi_fail_memory("meeting", sizeof *self);
     snprintf(self->address, sizeof self->address, "%s", address);
-    if ((st = p2pi_zmq_context(&self->context, 16, (at_relay ? 6 : 1) * guests + 18)) != P2P_OK ||
-        (st = p2pi_zap_start_open(&self->zap, self->context)) != P2P_OK)
+    if ((st = p2pi_zmq_context(&self->server.context, 16, (at_relay ? 6 : 1) * guests + 18)) != P2P_OK)
         return st;
-    self->router = p2pi_zmq_socket(self->context, ZMQ_ROUTER, "", FRAME_LIMIT, LINGER);
-    if (self->router == NULL || !p2pi_zmq_set(self->router, ZMQ_CURVE_SERVER, 1) ||
-        !p2pi_zmq_set_identity(self->router, identity) ||
-        zmq_setsockopt(self->router, ZMQ_ZAP_DOMAIN, "p2popt", 6) != 0)
+    self->server.router = p2pi_zmq_socket(self->server.context, ZMQ_ROUTER, "", FRAME_LIMIT, LINGER);
+    if (self->server.router == NULL)
         return fail_for(self);
-    return at_relay ? p2pi_dial_probe(address) : listen_at(self, listen_fd, guests);
+    if (!at_relay)
+        return listen_at(self, identity, listen_fd, guests);
+    st = p2pi_zmq_server_secure(&self->server, identity, 1, NULL, guests);
+    return st == P2P_OK ? p2pi_dial_probe(address) : st;
 }
 
 void
@@ -82,16 +79,7 @@ p2pi_door_close(p2pi_door **door)
 
     if (self == NULL)
         return;
-    if (self->guard != NULL)
-        zmq_socket_monitor(self->router, NULL, 0);
-    if (self->router != NULL)
-        zmq_close(self->router);
-    if (self->context != NULL)
-        zmq_ctx_shutdown(self->context);
-    p2pi_guard_stop(&self->guard);
-    p2pi_zap_stop(&self->zap);
-    while (self->context != NULL && zmq_ctx_term(self->context) != 0 && errno == EINTR)
-        continue;
+    p2pi_zmq_server_close(&self->server);
     for (size_t i = 0; i < self->count; i++)
         p2pi_tunnel_close(&self->tunnels[i], LINGER);
     free(self);
@@ -112,7 +100,7 @@ p2pi_door_expect(p2pi_door *self, const uint8_t secret[P2PI_SECRET_BYTES])
     if (!p2pi_endpoint_is_relay(self->address))
         return P2P_OK;
     p2pi_ticket_token(secret, way.token);
-    return p2pi_zmq_connect(&self->tunnels[self->count++], self->router, &way);
+    return p2pi_zmq_connect(&self->tunnels[self->count++], self->server.router, &way);
 }
 
 /* The name from ZAP is a rank and the key. */
@@ -123,7 +111,7 @@ describe(const p2pi_door *self, zmq_msg_t *body, p2pi_delivery *out)
     const char *key = user != NULL ? strchr(user, ' ') : NULL;
 
     snprintf(out->key, sizeof out->key, "%s", key != NULL ? key + 1 : "");
-    snprintf(out->address, sizeof out->address, "%s", address != NULL && self->guard != NULL ? address : "");
+    snprintf(out->address, sizeof out->address, "%s", address != NULL && self->server.guard != NULL ? address : "");
     out->from.fd = zmq_msg_get(body, ZMQ_SRCFD);
     out->len = zmq_msg_size(body) <= sizeof out->bytes ? zmq_msg_size(body) : 0;
     memcpy(out->bytes, zmq_msg_data(body), out->len);
@@ -132,35 +120,24 @@ describe(const p2pi_door *self, zmq_msg_t *body, p2pi_delivery *out)
 int
 p2pi_door_receive(p2pi_door *self, p2pi_delivery *out, int milliseconds)
 {
-    zmq_pollitem_t item = { .socket = self->router, .events = ZMQ_POLLIN };
+    zmq_pollitem_t item = { .socket = self->server.router, .events = ZMQ_POLLIN };
     zmq_msg_t id, body;
     int received;
 
-    if (zmq_poll(&item, 1, milliseconds) <= 0)
+    if (p2pi_zmq_poll(&item, 1, milliseconds) <= 0)
         return 0;
     zmq_msg_init(&id);
     zmq_msg_init(&body);
-    if ((received = p2pi_zmq_take(self->router, &id) && p2pi_zmq_take(self->router, &body))) {
+    if ((received = p2pi_zmq_take(self->server.router, &id) && p2pi_zmq_take(self->server.router, &body))) {
         out->from.len = zmq_msg_size(&id) <= sizeof out->from.id ? zmq_msg_size(&id) : 0;
         memcpy(out->from.id, zmq_msg_data(&id), out->from.len);
         describe(self, &body, out);
         if (zmq_msg_more(&body))
-            p2pi_zmq_skip(self->router);
+            p2pi_zmq_skip(self->server.router);
     }
     zmq_msg_close(&id);
     zmq_msg_close(&body);
     return received;
-}
-
-static int
-send_frame(p2pi_door *self, const uint8_t *bytes, size_t len, int flags)
-{
-    int sent;
-
-    do
-        sent = zmq_send(self->router, bytes, len, ZMQ_DONTWAIT | flags);
-    while (sent < 0 && errno == EINTR);
-    return sent >= 0;
 }
 
 void
@@ -169,8 +146,8 @@ p2pi_door_send(p2pi_door *self, const p2pi_caller *to, const p2pi_reply *reply)
     size_t len;
     uint8_t *bytes = p2pi_reply_encode(reply, &len);
 
-    if (bytes != NULL && send_frame(self, to->id, to->len, ZMQ_SNDMORE))
-        send_frame(self, bytes, len, 0);
+    if (bytes != NULL && p2pi_zmq_send_bytes(self->server.router, to->id, to->len, ZMQ_SNDMORE))
+        p2pi_zmq_send_bytes(self->server.router, bytes, len, 0);
     free(bytes);
 }
 
@@ -179,9 +156,9 @@ p2pi_door_sweep(p2pi_door *self, int (*keeps)(const void *user, int fd), const v
 {
     const size_t before = self->accepted;
 
-    if (self->guard == NULL)
+    if (self->server.guard == NULL)
         return 0;
-    p2pi_guard_close(self->guard, keeps, user);
-    self->accepted = p2pi_guard_accepted(self->guard);
+    p2pi_guard_close(self->server.guard, keeps, user);
+    self->accepted = p2pi_guard_accepted(self->server.guard);
     return self->accepted - before;
 }

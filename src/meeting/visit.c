@@ -7,7 +7,6 @@
 #include "transport/zmq/zmq_socket.h"
 #include "transport/zmq/zmq_tunnel.h"
 
-#include <errno.h>
 #include <p2popt/unstable/units.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -59,14 +58,8 @@ connect_to_door(visit *self)
 static void
 disconnect(visit *self)
 {
-    if (self->monitor != NULL) {
-        zmq_socket_monitor(self->dealer, NULL, 0);
-        zmq_close(self->monitor);
-    }
-    if (self->dealer != NULL)
-        zmq_close(self->dealer);
-    while (self->context != NULL && zmq_ctx_term(self->context) != 0 && errno == EINTR)
-        continue;
+    p2pi_zmq_socket_close(self->dealer, self->monitor);
+    p2pi_zmq_context_end(self->context);
     p2pi_tunnel_close(&self->tunnel, 0.5);
 }
 
@@ -91,7 +84,7 @@ knock(visit *self)
     uint8_t bytes[P2PI_KNOCK_MAX];
 
     if (p2pi_zmq_has(self->dealer, ZMQ_POLLOUT) &&
-        zmq_send(self->dealer, bytes, p2pi_knock_encode(&self->knock, bytes), ZMQ_DONTWAIT) >= 0)
+        p2pi_zmq_send_bytes(self->dealer, bytes, p2pi_knock_encode(&self->knock, bytes), 0))
         self->knocked = p2pi_clock();
     sodium_memzero(bytes, sizeof bytes);
 }
@@ -109,7 +102,7 @@ await_news(visit *self)
 {
     zmq_pollitem_t items[] = { { self->dealer, 0, ZMQ_POLLIN, 0 }, { self->monitor, 0, ZMQ_POLLIN, 0 } };
 
-    zmq_poll(items, 2, TICK);
+    p2pi_zmq_poll(items, 2, TICK);
     take_events(self);
     if (p2pi_clock() - self->knocked >= PERIOD)
         knock(self);
@@ -316,14 +309,17 @@ static void
 say_farewell(visit *self, p2pi_stance stance)
 {
     const double until = p2pi_clock() + FAREWELL;
-    uint8_t kind;
+    zmq_msg_t reply;
 
     take_stance(self, stance);
+    zmq_msg_init(&reply);
     while (self->is_connected && p2pi_clock() < until) {
         await_news(self);
-        if (zmq_recv(self->dealer, &kind, 1, ZMQ_DONTWAIT) > 0 && kind == P2PI_REPLY_REFUSAL)
-            return;
+        if (p2pi_zmq_take(self->dealer, &reply) && zmq_msg_size(&reply) > 0 &&
+            *(const uint8_t *)zmq_msg_data(&reply) == P2PI_REPLY_REFUSAL)
+            break;
     }
+    zmq_msg_close(&reply);
 }
 
 static p2p_status

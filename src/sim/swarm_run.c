@@ -144,8 +144,9 @@ clear_crew(crew *c)
         p2pi_zmq_close(&c->hands[i].driver.link);
         p2p_problem_destroy(&c->hands[i].problem);
     }
-    if (c->context != NULL)
-        zmq_ctx_term(c->context);
+    /* After a failed start, ZeroMQ binds the missing endpoints itself. It would wait for ever if that call failed. */
+    P2PI_NO_SIGNALS;
+    p2pi_zmq_context_end(c->context);
     p2pi_board_destroy(&c->board);
     free(c->hands);
     pthread_mutex_destroy(&c->lock);

@@ -21,6 +21,7 @@ libcore_la_SOURCES += \
 	%D%/zmq/zmq_memory.c %D%/zmq/zmq_memory.h \
 	%D%/zmq/zmq_packet.c %D%/zmq/zmq_packet.h \
 	%D%/zmq/zmq_peer.c %D%/zmq/zmq_peer.h \
+	%D%/zmq/zmq_server.c %D%/zmq/zmq_server.h \
 	%D%/zmq/zmq_socket.c %D%/zmq/zmq_socket.h \
 	%D%/zmq/zmq_tunnel.c %D%/zmq/zmq_tunnel.h \
 	%D%/zmq/zmq_zap.c %D%/zmq/zmq_zap.h

@@ -196,7 +196,7 @@ run(void *argument)
     p2pi_guard *self = argument;
     zmq_pollitem_t item = { .socket = self->monitor, .events = ZMQ_POLLIN };
 
-    while (zmq_poll(&item, 1, check(self) ? PERIOD : -1) >= 0 || zmq_errno() == EINTR)
+    while (p2pi_zmq_poll(&item, 1, check(self) ? PERIOD : -1) >= 0)
         continue;
     return NULL;
 }

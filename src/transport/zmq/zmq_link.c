@@ -8,10 +8,9 @@
 #include "transport/host_name.h"
 #include "transport/zmq/accepted.h"
 #include "transport/zmq/socket_file.h"
-#include "transport/zmq/zmq_guard.h"
 #include "transport/zmq/zmq_peer.h"
+#include "transport/zmq/zmq_server.h"
 #include "transport/zmq/zmq_socket.h"
-#include "transport/zmq/zmq_zap.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -20,9 +19,7 @@
 
 typedef struct {
     p2pi_link base;
-    void *context;
-    int owns_context;
-    void *router;
+    p2pi_zmq_server server;
     p2pi_zmq_own own;
     double linger;
     char listen[256];     /* the endpoint it is bound to */
@@ -37,8 +34,6 @@ typedef struct {
     size_t degree;
     size_t bound; /* bytes of the longest message */
     int secure;   /* the link uses CURVE */
-    p2pi_zap *zap;
-    p2pi_guard *guard;
     int has_new_keys;
     int polls;             /* messages also arrive at the DEALERs, as they do behind NAT */
     zmq_pollitem_t *items; /* the DEALERs, then the ROUTER */
@@ -79,8 +74,8 @@ send_reply(p2pi_link *link, p2pi_packet *packet)
 
     if (self->origin_peer != NULL)
         return p2pi_zmq_peer_send(self->origin_peer, (p2pi_zmq_packet *)packet);
-    return self->has_origin && p2pi_zmq_share(self->router, &self->origin, ZMQ_SNDMORE) &&
-           p2pi_zmq_share(self->router, &((p2pi_zmq_packet *)packet)->message, 0);
+    return self->has_origin && p2pi_zmq_share(self->server.router, &self->origin, ZMQ_SNDMORE) &&
+           p2pi_zmq_share(self->server.router, &((p2pi_zmq_packet *)packet)->message, 0);
 }
 
 /* ---- connections */
@@ -138,7 +133,7 @@ read_sender(zmq_link *self, p2pi_zmq_packet *packet, uint32_t *sender)
             note_connection(self, i);
             return 1;
         }
-    return p2pi_zap_rank(self->zap, key + 1) == *sender;
+    return p2pi_zap_rank(self->server.zap, key + 1) == *sender;
 }
 
 static int
@@ -149,18 +144,18 @@ receive_at_router(zmq_link *self, int milliseconds)
     uint32_t sender;
 
     if (milliseconds > 0 && milliseconds != self->wait) {
-        zmq_setsockopt(self->router, ZMQ_RCVTIMEO, &milliseconds, sizeof milliseconds);
+        zmq_setsockopt(self->server.router, ZMQ_RCVTIMEO, &milliseconds, sizeof milliseconds);
         self->wait = milliseconds;
     }
     zmq_msg_init(&self->origin);
-    if (zmq_msg_recv(&self->origin, self->router, milliseconds > 0 ? 0 : ZMQ_DONTWAIT) >= 0 &&
+    if ((milliseconds > 0 ? p2pi_zmq_await : p2pi_zmq_take)(self->server.router, &self->origin) &&
         zmq_msg_more(&self->origin))
-        packet = p2pi_zmq_packet_receive(&self->spares, self->router);
+        packet = p2pi_zmq_packet_receive(&self->spares, self->server.router);
     if (packet != NULL) {
         const int accepted = read_sender(self, packet, &sender);
 
         self->has_origin = 1;
-        if (p2pi_zmq_packet_complete(&self->spares, packet, self->router, self->bound) && accepted)
+        if (p2pi_zmq_packet_complete(&self->spares, packet, self->server.router, self->bound) && accepted)
             self->client.arrived(self->client.user, sender, &packet->base);
         else {
             disconnect_origin(link);
@@ -201,8 +196,8 @@ p2pi_zmq_receive(p2pi_link *link, int milliseconds)
         return receive_at_router(self, milliseconds);
     for (size_t i = 0; i <= self->degree; i++)
         self->items[i] =
-            (zmq_pollitem_t){ i < self->degree ? self->peers[i].dealer : self->router, .events = ZMQ_POLLIN };
-    zmq_poll(self->items, (int)self->degree + 1, milliseconds);
+            (zmq_pollitem_t){ i < self->degree ? self->peers[i].dealer : self->server.router, .events = ZMQ_POLLIN };
+    p2pi_zmq_poll(self->items, (int)self->degree + 1, milliseconds);
     for (size_t i = 0; i <= self->degree; i++)
         if (self->items[i].revents != 0)
             got |= i < self->degree ? receive_at_dealer(self, &self->peers[i]) : receive_at_router(self, 0);
@@ -246,8 +241,8 @@ take_keys(zmq_link *self)
     for (size_t i = 0; i < self->degree; i++)
         if (p2pi_zmq_peer_rekey(&self->peers[i], &event))
             self->client.changed(self->client.user, i, event);
-    if (p2pi_zap_has_removed(self->zap) && self->guard != NULL)
-        p2pi_guard_close(self->guard, is_of_neighbour, self);
+    if (p2pi_zap_has_removed(self->server.zap) && self->server.guard != NULL)
+        p2pi_guard_close(self->server.guard, is_of_neighbour, self);
     self->client.admitted(self->client.user);
 }
 
@@ -255,7 +250,7 @@ p2p_status
 p2pi_zmq_admit(p2pi_link *link, size_t count, const p2pi_zmq_member *members)
 {
     zmq_link *self = (zmq_link *)link;
-    const p2p_status st = p2pi_zap_admit(self->zap, count, members);
+    const p2p_status st = p2pi_zap_admit(self->server.zap, count, members);
 
     for (p2pi_zmq_peer *peer = self->peers; st == P2P_OK && peer < self->peers + self->degree; peer++) {
         peer->next[0] = '\0';
@@ -279,7 +274,7 @@ p2pi_zmq_attend(p2pi_link *link)
         attend_peer(self, i);
         receive_at_dealer(self, &self->peers[i]);
     }
-    while (self->zap != NULL && p2pi_zap_next_refusal(self->zap, line, sizeof line))
+    while (self->server.zap != NULL && p2pi_zap_next_refusal(self->server.zap, line, sizeof line))
         self->client.noticed(self->client.user, line);
 }
 
@@ -297,7 +292,7 @@ int
 p2pi_zmq_pending(p2pi_link *link)
 {
     zmq_link *self = (zmq_link *)link;
-    int pending = p2pi_zmq_has(self->router, ZMQ_POLLIN);
+    int pending = p2pi_zmq_has(self->server.router, ZMQ_POLLIN);
 
     for (size_t i = 0; i < self->degree && !pending; i++)
         pending = p2pi_zmq_has(self->peers[i].dealer, ZMQ_POLLIN) || p2pi_zmq_has(self->peers[i].monitor, ZMQ_POLLIN);
@@ -317,7 +312,7 @@ watch_sockets(const zmq_link *self)
 {
     int *fds = malloc((1 + 2 * self->degree) * sizeof *fds);
     size_t count = 0;
-    int ok = fds != NULL && add_descriptor(fds, &count, self->router);
+    int ok = fds != NULL && add_descriptor(fds, &count, self->server.router);
     p2pi_os_watch *watch;
 
     for (const p2pi_zmq_peer *peer = self->peers; ok && peer < self->peers + self->degree; peer++)
@@ -348,9 +343,9 @@ try_bind(zmq_link *self, const char *endpoint)
 
     if (p2pi_host_to_bind(endpoint, self->listen, size) != P2P_OK)
         return P2P_ETIMEDOUT;
-    if (p2pi_zmq_set(self->router, ZMQ_IPV6, p2pi_host_needs_ipv6(self->listen)) &&
-        zmq_bind(self->router, self->listen) == 0 &&
-        zmq_getsockopt(self->router, ZMQ_LAST_ENDPOINT, self->listen, &size) == 0)
+    if (p2pi_zmq_set(self->server.router, ZMQ_IPV6, p2pi_host_needs_ipv6(self->listen)) &&
+        p2pi_zmq_apply(zmq_bind, self->server.router, self->listen) &&
+        zmq_getsockopt(self->server.router, ZMQ_LAST_ENDPOINT, self->listen, &size) == 0)
         return P2P_OK;
     error = zmq_errno();
     return p2p_fail(error == EADDRNOTAVAIL && p2pi_host_is_named(endpoint) ? P2P_ETIMEDOUT : P2P_EIO,
@@ -380,7 +375,8 @@ static p2p_status
 open_router(zmq_link *self, const p2pi_zmq_config *config)
 {
     const size_t frame = self->secure && self->bound > P2PI_CURVE_FRAME_LIMIT ? P2PI_CURVE_FRAME_LIMIT : self->bound;
-    void *s = self->router = p2pi_zmq_socket(self->context, ZMQ_ROUTER, config->listen, frame, config->linger);
+    void *s = self->server.router =
+        p2pi_zmq_socket(self->server.context, ZMQ_ROUTER, config->listen, frame, config->linger);
     int ok =
         s != NULL && p2pi_zmq_set(s, ZMQ_ROUTER_MANDATORY, 1) && p2pi_zmq_limit(s, config->burst, config->timeout);
     const int listens = !p2pi_endpoint_is_outbound(config->listen);
@@ -391,16 +387,14 @@ open_router(zmq_link *self, const p2pi_zmq_config *config)
         return p2p_fail(P2P_EINVAL, "descriptor %d: expected a socket that listens", config->listen_fd);
     if (config->listen_fd <= 0 && (st = p2pi_socket_file_check(config->listen)) != P2P_OK)
         return st;
-    if (ok && self->secure && listens &&
-        (st = p2pi_guard_start(&self->guard, self->context, self->zap, s, config->listen, self->degree)) != P2P_OK)
-        return st;
-    if (ok && self->secure)
-        ok = p2pi_zmq_set(s, ZMQ_CURVE_SERVER, 1) && p2pi_zmq_set_identity(s, config->identity) &&
-             zmq_setsockopt(s, ZMQ_ZAP_DOMAIN, "p2popt", 6) == 0;
     if (ok && config->listen_fd > 0)
         ok = p2pi_zmq_set(s, ZMQ_USE_FD, config->listen_fd);
     if (!ok)
         return p2p_fail(P2P_EIO, "%s cannot be bound: %s", config->listen, zmq_strerror(zmq_errno()));
+    if (self->secure && ((st = p2pi_zmq_server_secure(&self->server, config->identity, 0,
+                                                      listens ? config->listen : NULL, self->degree)) != P2P_OK ||
+                         (st = p2pi_zap_admit(self->server.zap, config->member_count, config->members)) != P2P_OK))
+        return st;
     if (!listens)
         return P2P_OK;
     snprintf(self->unbound.endpoint, sizeof self->unbound.endpoint, "%s", config->listen);
@@ -414,8 +408,8 @@ set_own(zmq_link *self, const p2pi_zmq_config *config)
 {
     const char *name = config->name != NULL ? config->name : "";
 
-    self->own = (p2pi_zmq_own){ self->router, self->listen, .timeout = config->timeout, .linger = config->linger,
-                                .direct = config->direct };
+    self->own = (p2pi_zmq_own){ self->server.router, self->listen, .timeout = config->timeout,
+                                .linger = config->linger, .direct = config->direct };
     self->own.is_outbound = p2pi_endpoint_is_outbound(config->listen);
     if (config->identity != NULL)
         self->own.identity = *config->identity;
@@ -451,19 +445,15 @@ p2pi_zmq_open(p2pi_link **out, const p2pi_zmq_config *config)
     self->linger = config->linger;
     self->secure = config->identity != NULL;
     self->items = (zmq_pollitem_t *)(self->peers + self->degree);
-    self->context = config->context;
-    self->owns_context = config->context == NULL;
-    if (self->owns_context)
-        st = p2pi_zmq_context(&self->context, 3 * config->degree + 64, count_files(config));
-    if (st == P2P_OK && self->owns_context)
-        zmq_ctx_set(self->context, ZMQ_IO_THREADS, 1 + (int)config->helpers);
-    if (st == P2P_OK && self->secure && (st = p2pi_zmq_check_identity(config->identity)) == P2P_OK)
-        st = p2pi_zap_start(&self->zap, self->context, config->member_count, config->members);
+    self->server = (p2pi_zmq_server){ config->context, .shares_context = config->context != NULL };
+    if (config->context == NULL &&
+        (st = p2pi_zmq_context(&self->server.context, 3 * config->degree + 64, count_files(config))) == P2P_OK)
+        zmq_ctx_set(self->server.context, ZMQ_IO_THREADS, 1 + (int)config->helpers);
     if (st == P2P_OK)
         st = open_router(self, config);
     set_own(self, config);
     for (size_t i = 0; st == P2P_OK && i < self->degree; i++)
-        st = p2pi_zmq_peer_open(&self->peers[i], self->context, &self->own, config, i);
+        st = p2pi_zmq_peer_open(&self->peers[i], self->server.context, &self->own, config, i);
     if (st != P2P_OK)
         p2pi_zmq_close(out);
     return st;
@@ -478,7 +468,8 @@ p2pi_zmq_linger(p2pi_link *link, double seconds)
         return;
     self->linger = seconds;
     for (size_t i = 0; i <= self->degree; i++)
-        p2pi_zmq_set(i < self->degree ? self->peers[i].dealer : self->router, ZMQ_LINGER, (int)(seconds * 1000));
+        p2pi_zmq_set(i < self->degree ? self->peers[i].dealer : self->server.router, ZMQ_LINGER,
+                     (int)(seconds * 1000));
 }
 
 void
@@ -493,17 +484,8 @@ p2pi_zmq_close(p2pi_link **link)
     p2pi_os_watch_destroy(&self->watch);
     for (size_t i = 0; i < self->degree; i++)
         p2pi_zmq_peer_close(&self->peers[i]);
-    if (self->guard != NULL)
-        zmq_socket_monitor(self->router, NULL, 0);
-    if (self->router != NULL)
-        zmq_close(self->router);
     p2pi_socket_file_remove(self->listen, self->file);
-    if (self->owns_context && self->context != NULL)
-        zmq_ctx_shutdown(self->context);
-    p2pi_guard_stop(&self->guard);
-    p2pi_zap_stop(&self->zap);
-    if (self->owns_context && self->context != NULL)
-        zmq_ctx_term(self->context);
+    p2pi_zmq_server_close(&self->server);
     for (size_t i = 0; i < self->degree; i++)
         p2pi_zmq_peer_close_tunnels(&self->peers[i], deadline);
     p2pi_zmq_spares_clear(&self->spares);

@@ -309,14 +309,9 @@ p2pi_zmq_peer_open(p2pi_zmq_peer *self, void *context, const p2pi_zmq_own *own, 
 void
 p2pi_zmq_peer_close(p2pi_zmq_peer *self)
 {
-    if (self->monitor != NULL) {
-        zmq_socket_monitor(self->dealer, NULL, 0);
-        zmq_close(self->monitor);
-    }
-    if (self->dealer != NULL) {
+    if (self->dealer != NULL)
         zmq_msg_close(&self->inbound.id);
-        zmq_close(self->dealer);
-    }
+    p2pi_zmq_socket_close(self->dealer, self->monitor);
 }
 
 void

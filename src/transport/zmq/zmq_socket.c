@@ -1,6 +1,7 @@
 #include "transport/zmq/zmq_socket.h"
 
 #include "base/fail.h"
+#include "base/host.h"
 #include "transport/host_name.h"
 
 #include <errno.h>
@@ -43,6 +44,13 @@ p2pi_zmq_context(void **out, size_t sockets, size_t files)
     if ((*out = zmq_ctx_new()) != NULL && zmq_ctx_set(*out, ZMQ_MAX_SOCKETS, (int)sockets) == 0)
         return P2P_OK;
     return p2p_fail(P2P_EIO, "ZeroMQ cannot have %zu sockets: %s", sockets, zmq_strerror(zmq_errno()));
+}
+
+void
+p2pi_zmq_context_end(void *context)
+{
+    while (context != NULL && zmq_ctx_term(context) != 0 && errno == EINTR)
+        continue;
 }
 
 int
@@ -97,6 +105,25 @@ p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, dou
     return NULL;
 }
 
+void
+p2pi_zmq_socket_close(void *socket, void *monitor)
+{
+    if (socket == NULL)
+        return;
+    zmq_socket_monitor(socket, NULL, 0);
+    if (monitor != NULL)
+        zmq_close(monitor);
+    zmq_close(socket);
+}
+
+int
+p2pi_zmq_apply(int (*call)(void *, const char *), void *socket, const char *endpoint)
+{
+    P2PI_NO_SIGNALS;
+
+    return call(socket, endpoint) == 0;
+}
+
 /*
  * Keepalive does not run while bytes are unacknowledged, and TCP repeats them for 15 minutes. Only a new connection
  * resolves the name again, and finds a neighbour that has another address. Heartbeats would wait behind long messages.
@@ -119,6 +146,7 @@ p2pi_zmq_limit(void *socket, size_t burst, double timeout)
 int
 p2pi_zmq_monitor(void **out, void *context, void *socket, int events)
 {
+    P2PI_NO_SIGNALS;
     char where[64];
 
     snprintf(where, sizeof where, "inproc://watch-%p", socket);
@@ -129,27 +157,40 @@ p2pi_zmq_monitor(void **out, void *context, void *socket, int events)
 int
 p2pi_zmq_event(void *monitor, int *value)
 {
-    uint16_t event;
-    uint8_t bytes[sizeof event + sizeof *value] = { 0 };
+    uint16_t event = 0;
+    zmq_msg_t frame;
 
-    if (zmq_recv(monitor, bytes, sizeof bytes, ZMQ_DONTWAIT) < 0)
-        return 0;
-    p2pi_zmq_skip(monitor);
-    memcpy(&event, bytes, sizeof event);
-    memcpy(value, bytes + sizeof event, sizeof *value);
+    zmq_msg_init(&frame);
+    if (p2pi_zmq_take(monitor, &frame)) {
+        memcpy(&event, zmq_msg_data(&frame), sizeof event);
+        memcpy(value, (const char *)zmq_msg_data(&frame) + sizeof event, sizeof *value);
+        p2pi_zmq_skip(monitor);
+    }
+    zmq_msg_close(&frame);
     return event;
 }
 
 int
 p2pi_zmq_has(void *socket, int event)
 {
-    int events;
-    size_t size = sizeof events;
+    int events = 0;
 
-    return socket != NULL && zmq_getsockopt(socket, ZMQ_EVENTS, &events, &size) == 0 && (events & event);
+    while (socket != NULL && zmq_getsockopt(socket, ZMQ_EVENTS, &events, &(size_t){ sizeof events }) != 0 &&
+           errno == EINTR)
+        continue;
+    return (events & event) != 0;
 }
 
-/* A signal also interrupts a call that does not wait. The call has then done nothing. */
+int
+p2pi_zmq_poll(zmq_pollitem_t *items, int count, int milliseconds)
+{
+    int ready;
+
+    while ((ready = zmq_poll(items, count, milliseconds)) < 0 && errno == EINTR)
+        milliseconds = 0;
+    return ready;
+}
+
 static int
 try_send(void *socket, zmq_msg_t *message, int flags)
 {
@@ -183,6 +224,17 @@ p2pi_zmq_share(void *socket, zmq_msg_t *message, int flags)
 }
 
 int
+p2pi_zmq_send_bytes(void *socket, const void *bytes, size_t len, int flags)
+{
+    zmq_msg_t frame;
+
+    if (zmq_msg_init_size(&frame, len) != 0)
+        return 0;
+    memcpy(zmq_msg_data(&frame), bytes, len);
+    return p2pi_zmq_send(socket, &frame, flags);
+}
+
+int
 p2pi_zmq_take(void *socket, zmq_msg_t *message)
 {
     int received;
@@ -191,6 +243,12 @@ p2pi_zmq_take(void *socket, zmq_msg_t *message)
         received = zmq_msg_recv(message, socket, ZMQ_DONTWAIT);
     while (received < 0 && errno == EINTR);
     return received >= 0;
+}
+
+int
+p2pi_zmq_await(void *socket, zmq_msg_t *message)
+{
+    return zmq_msg_recv(message, socket, 0) >= 0 || (errno == EINTR && p2pi_zmq_take(socket, message));
 }
 
 void

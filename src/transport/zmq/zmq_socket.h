@@ -1,4 +1,7 @@
-/* Sockets of ZeroMQ with the limits of a link, and calls that do not wait. */
+/*
+ * Contexts of ZeroMQ, and sockets with the limits of a link. A signal interrupts even those calls of ZeroMQ that do not
+ * wait, and SA_RESTART does not help. No function here fails because of a signal, so other files call only these.
+ */
 #ifndef P2PI_ZMQ_SOCKET_H
 #define P2PI_ZMQ_SOCKET_H
 
@@ -15,6 +18,8 @@ enum { P2PI_HIGH_WATER = 64 }; /* messages that a queue of a new socket holds */
  * @return P2P_OK; P2P_EIO: too few descriptors or sockets are available.
  */
 p2p_status p2pi_zmq_context(void **out, size_t sockets, size_t files);
+/** End a context whose sockets are closed, and wait until their messages have left. context may be NULL. */
+void p2pi_zmq_context_end(void *context);
 
 /** Set an option. Returns 0 after an error. */
 int p2pi_zmq_set(void *socket, int option, int value);
@@ -33,6 +38,10 @@ int p2pi_zmq_set_identity(void *socket, const p2p_identity *identity);
  * @return the socket, or NULL with the reason in zmq_errno().
  */
 void *p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, double linger);
+/** Close a socket and its monitor. Both may be NULL. */
+void p2pi_zmq_socket_close(void *socket, void *monitor);
+/** Call zmq_bind, zmq_connect, zmq_unbind or zmq_disconnect. Returns 0 after an error. */
+int p2pi_zmq_apply(int (*call)(void *, const char *), void *socket, const char *endpoint);
 
 /**
  * Set the limits of a socket that sends to neighbours. Returns 0 after an error.
@@ -49,12 +58,18 @@ int p2pi_zmq_event(void *monitor, int *value);
 
 /** Returns 1 if the socket has the event ZMQ_POLLIN or ZMQ_POLLOUT. socket may be NULL. */
 int p2pi_zmq_has(void *socket, int event);
+/** As zmq_poll. A signal ends the wait, and the items then have the events of this moment. */
+int p2pi_zmq_poll(zmq_pollitem_t *items, int count, int milliseconds);
 /** Send a frame without waiting, and close it in any case. Returns 0 if there is no space. */
 int p2pi_zmq_send(void *socket, zmq_msg_t *message, int flags);
 /** As p2pi_zmq_send, but the caller keeps the frame. Its bytes are shared. */
 int p2pi_zmq_share(void *socket, zmq_msg_t *message, int flags);
+/** As p2pi_zmq_send, with a copy of these bytes. */
+int p2pi_zmq_send_bytes(void *socket, const void *bytes, size_t len, int flags);
 /** Receive a frame without waiting. Returns 0 if there is none. */
 int p2pi_zmq_take(void *socket, zmq_msg_t *message);
+/** As p2pi_zmq_take, but wait for ZMQ_RCVTIMEO. A signal also ends the wait. */
+int p2pi_zmq_await(void *socket, zmq_msg_t *message);
 /** Discard the remaining frames of a message. */
 void p2pi_zmq_skip(void *socket);
 

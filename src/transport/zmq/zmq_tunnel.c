@@ -1,6 +1,6 @@
 #include "transport/zmq/zmq_tunnel.h"
 
-#include <zmq.h>
+#include "transport/zmq/zmq_socket.h"
 
 static p2p_status
 fail_for(const char *endpoint)
@@ -22,18 +22,19 @@ p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way)
     if ((st = p2pi_dial_plan(&dial, way)) != P2P_OK)
         return st;
     if (!p2pi_dial_is_needed(&dial) && !(way->receives && dial.to.port != 0))
-        return zmq_connect(socket, way->endpoint) == 0 ? P2P_OK : fail_for(way->endpoint);
+        return p2pi_zmq_apply(zmq_connect, socket, way->endpoint) ? P2P_OK : fail_for(way->endpoint);
     if ((st = p2pi_tunnel_new(out, &dial)) != P2P_OK)
         return st;
-    return zmq_bind(socket, p2pi_tunnel_endpoint(*out)) == 0 ? p2pi_tunnel_start(*out) : fail_for(way->endpoint);
+    return p2pi_zmq_apply(zmq_bind, socket, p2pi_tunnel_endpoint(*out)) ? p2pi_tunnel_start(*out)
+                                                                        : fail_for(way->endpoint);
 }
 
 void
 p2pi_zmq_disconnect(p2pi_tunnel **tunnel, void *socket, const char *endpoint)
 {
     if (*tunnel != NULL)
-        zmq_unbind(socket, p2pi_tunnel_endpoint(*tunnel));
+        p2pi_zmq_apply(zmq_unbind, socket, p2pi_tunnel_endpoint(*tunnel));
     else
-        zmq_disconnect(socket, endpoint);
+        p2pi_zmq_apply(zmq_disconnect, socket, endpoint);
     p2pi_tunnel_close(tunnel, 0);
 }

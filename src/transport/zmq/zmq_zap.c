@@ -3,12 +3,12 @@
 #include "base/fail.h"
 #include "base/host.h"
 #include "transport/zmq/accepted.h"
+#include "transport/zmq/zmq_socket.h"
 
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <zmq.h>
 
 enum { KEY = 32, LINE = 160, NOTES = 16, SOURCES = 256 };
 
@@ -203,11 +203,10 @@ p2pi_zap_has_removed(p2pi_zap *self)
     return removed;
 }
 
-static p2p_status
-start(p2pi_zap **out, void *context, size_t count, const p2pi_zmq_member *members, int is_open)
+p2p_status
+p2pi_zap_start(p2pi_zap **out, void *context, int is_open)
 {
     p2pi_zap *self = calloc(1, sizeof *self);
-    p2p_status st;
     int error;
 
     *out = self;
@@ -215,27 +214,15 @@ start(p2pi_zap **out, void *context, size_t count, const p2pi_zmq_member *member
         return p2pi_fail_memory("zap", sizeof *self);
     self->is_open = is_open;
     pthread_mutex_init(&self->lock, NULL);
-    if ((st = p2pi_zap_admit(self, count, members)) != P2P_OK)
-        return st;
+    if (p2pi_zap_admit(self, 0, NULL) != P2P_OK)
+        return P2P_ENOMEM;
     self->socket = zmq_socket(context, ZMQ_REP);
-    if (self->socket == NULL || zmq_bind(self->socket, "inproc://zeromq.zap.01") != 0)
+    if (self->socket == NULL || !p2pi_zmq_apply(zmq_bind, self->socket, "inproc://zeromq.zap.01"))
         return p2p_fail(P2P_EIO, "the authentication thread cannot start: %s", zmq_strerror(zmq_errno()));
     if ((error = p2pi_start_thread(&self->thread, run, self)) != 0)
         return p2p_fail(P2P_EIO, "the authentication thread cannot start: %s", strerror(error));
     self->running = 1;
     return P2P_OK;
-}
-
-p2p_status
-p2pi_zap_start(p2pi_zap **out, void *context, size_t count, const p2pi_zmq_member *members)
-{
-    return start(out, context, count, members, 0);
-}
-
-p2p_status
-p2pi_zap_start_open(p2pi_zap **out, void *context)
-{
-    return start(out, context, 0, NULL, 1);
 }
 
 void

@@ -9,10 +9,12 @@
 
 typedef struct p2pi_zap p2pi_zap;
 
-/** Start it before any server of the context binds. Stop it also after P2P_EIO, P2P_EINVAL or P2P_ENOMEM. */
-p2p_status p2pi_zap_start(p2pi_zap **out, void *context, size_t count, const p2pi_zmq_member *members);
-/** As p2pi_zap_start, but accept every key, with the rank P2PI_SENDER_UNKNOWN. */
-p2p_status p2pi_zap_start_open(p2pi_zap **out, void *context);
+/**
+ * Start it before any server of the context binds. It has no members yet. Stop it also after P2P_EIO or P2P_ENOMEM.
+ *
+ * @param is_open also accept the keys of strangers, with the rank P2PI_SENDER_UNKNOWN.
+ */
+p2p_status p2pi_zap_start(p2pi_zap **out, void *context, int is_open);
 
 /** Replace the members. Open connections are not affected. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_zap_admit(p2pi_zap *self, size_t count, const p2pi_zmq_member *members);

@@ -9,15 +9,16 @@ Suite *preconditions_suite(void);
 Suite *saving_suite(void);
 Suite *second_run_suite(void);
 Suite *sets_suite(void);
+Suite *signals_suite(void);
 Suite *simulator_suite(void);
 Suite *updates_suite(void);
 
 int
 main(void)
 {
-    Suite *suites[] = { choice_suite(),   host_suite(),          local_suite(),  misuse_suite(),
-                        own_loop_suite(), preconditions_suite(), saving_suite(), second_run_suite(),
-                        sets_suite(),     simulator_suite(),     updates_suite() };
+    Suite *suites[] = { choice_suite(),   host_suite(),          local_suite(),     misuse_suite(),
+                        own_loop_suite(), preconditions_suite(), saving_suite(),    second_run_suite(),
+                        sets_suite(),     signals_suite(),       simulator_suite(), updates_suite() };
 
     return run_suites(sizeof suites / sizeof *suites, suites);
 }

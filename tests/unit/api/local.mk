@@ -11,6 +11,7 @@ check_api_SOURCES = \
 	%D%/check_saving.c \
 	%D%/check_second_run.c \
 	%D%/check_sets.c \
+	%D%/check_signals.c \
 	%D%/check_simulator.c \
 	%D%/check_updates.c \
 	%D%/programs.c \
