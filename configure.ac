@@ -34,20 +34,15 @@ AC_CHECK_PROGS([MANDOC], [mandoc], [:])
 AC_CHECK_PROGS([DOT], [dot], [:])
 
 AC_ARG_VAR([PYTHON], [Python 3.11 or later with cffi, for the Python package; ":" leaves the package out])
-AC_CACHE_CHECK([for Python 3.11 or later with cffi], [ac_cv_path_PYTHON],
-  [AC_PATH_PROGS_FEATURE_CHECK([PYTHON], [python3],
-    [AS_IF(["$ac_path_PYTHON" -c 'import cffi, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null],
-      [ac_cv_path_PYTHON=$ac_path_PYTHON ac_path_PYTHON_found=:])],
-    [ac_cv_path_PYTHON=:])])
-PYTHON=$ac_cv_path_PYTHON
-AM_CONDITIONAL([HAVE_PYTHON], [test "$PYTHON" != :])
-# The default is the folder in PREFIX/lib that this Python searches. Debian does not search that of AM_PATH_PYTHON.
 AC_ARG_VAR([pythondir], [folder in which the Python package is installed])
 AS_IF([test "x$prefix" = xNONE], [p2p_prefix=$ac_default_prefix], [p2p_prefix=$prefix])
-AS_IF([test -z "$pythondir"], [pythondir='${prefix}'/$("$PYTHON" -c ['import os, site, sys
-folders = (os.path.relpath(folder, sys.argv[1]) for folder in site.getsitepackages())
-print(next((f for f in folders if f.startswith("lib")), "lib/python%d.%d/site-packages" % sys.version_info[:2]))
-'] "$p2p_prefix")])
+# AM_PATH_PYTHON takes the first Python, and a folder that neither Debian nor pyenv searches.
+AC_MSG_CHECKING([for Python 3.11 or later with cffi])
+p2p_python=$("$srcdir/tools/choose-python" "$p2p_prefix" "$PYTHON")
+PYTHON=$(echo "$p2p_python" | sed -n 1p)
+AS_IF([test -z "$pythondir"], [pythondir='${prefix}'/$(echo "$p2p_python" | sed -n 2p)])
+AC_MSG_RESULT([$PYTHON])
+AM_CONDITIONAL([HAVE_PYTHON], [test "$PYTHON" != :])
 
 AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])], [], [enable_werror=no])

@@ -81,6 +81,7 @@ once = \
 	%D%/release.sh \
 	%D%/demo.sh \
 	%D%/setup.sh \
+	%D%/install.sh \
 	%D%/symbols.sh \
 	%D%/examples.sh \
 	%D%/swarm/run.sh \
