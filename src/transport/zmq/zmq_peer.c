@@ -39,6 +39,9 @@ p2pi_zmq_peer_send(p2pi_zmq_peer *self, p2pi_zmq_packet *packet)
 {
     void *router = self->own->router;
 
+    /* After the removal of a key, ZeroMQ keeps the connection for a moment. */
+    if (self->secure && self->key[0] == '\0')
+        return 0;
     if (self->inbound.sends && !p2pi_zmq_share(router, &self->inbound.id, ZMQ_SNDMORE))
         return 0;
     return p2pi_zmq_packet_share_pieces(self->inbound.sends ? router : self->dealer, packet, frame_bytes(self));
