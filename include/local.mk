@@ -44,6 +44,7 @@ unstableinclude_HEADERS = \
 	include/p2popt/unstable/objective_details.h \
 	include/p2popt/unstable/privacy.h \
 	include/p2popt/unstable/reading.h \
+	include/p2popt/unstable/spec_traits.h \
 	include/p2popt/unstable/statistics.h \
 	include/p2popt/unstable/suggestion.h \
 	include/p2popt/unstable/swarm_details.h \

@@ -68,6 +68,10 @@ check "nor a module that only the line of the node names" \
     refuses src/node/state/saving.c '#include "base/fail.h"' "not allow base in node/state"
 check "nor the files at the top" refuses src/node/state/saving.c '#include "node/drive.h"' "not allow node in node/state"
 check "a relative path is no way around" refuses src/base/text.c '#include "../model/model.h"' "a file below src/"
+check "the text of a spec decides nothing" \
+    refuses src/model/new.c 'int plain = strcmp(v->aggregator.s, "mean") == 0;' "expected its traits"
+check "also not in the tool" \
+    refuses apps/lab/lab.c 'int own = strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) == 0;' "expected its traits"
 check "a new module needs a line" refuses src/solve/solve.c '' "no line for src/solve"
 check "so does a new folder of the node" refuses src/node/new/new.c '' "no line for src/node/new"
 check "a line needs its folder" refuses src/layers 'sim: base' "no folder src/sim"

@@ -43,9 +43,9 @@ def step_grid(method: str) -> str:
 
 def _with_seed(shard: str, seed: int) -> str:
     """A random split follows the seed of the trial, so that the spread includes the split."""
-    if not shard.startswith(("shuffled", "dirichlet")) or "seed=" in shard:
+    if not lib.p2p_spec_traits(b"shard", shard.encode()) & lib.P2P_SPEC_DRAWS or "seed=" in shard:
         return shard
-    return f"{shard}{',' if ':' in shard else ':'}seed={seed}"
+    return f"{shard.rstrip(':')}{',' if '=' in shard else ':'}seed={seed}"
 
 
 def settings_of_seed(settings: dict[str, Any], seed: int) -> dict[str, Any]:

@@ -33,23 +33,21 @@ class ToleranceWarning(RuntimeWarning):
     """A run has ended without a proof that it has met its tolerance."""
 
 
-def _automatic_options(name: str) -> list[list[str]]:
-    """Return the names of each option of a problem whose default is auto. An unknown problem has none."""
-    entries = (lib.p2p_family_entry(lib.P2P_FAMILY_PROBLEM, i) for i in itertools.count())
-    for entry in itertools.takewhile(bool, entries):
-        if text(entry.name) == name and entry.options:
-            options = itertools.takewhile(lambda option: option.key, (entry.options[i] for i in itertools.count()))
-            return [text(option.key).split("|") for option in options if text(option.value) == "auto"]
-    return []
+def _automatic_options(row: Any) -> list[list[str]]:
+    """Return the names of each option of a problem whose default is auto."""
+    options = itertools.takewhile(lambda option: option.key, (row.options[i] for i in itertools.count()))
+    return [text(option.key).split("|") for option in options if text(option.value) == "auto"] if row.options else []
 
 
 def for_table(problem: str) -> str:
     """Complete a spec with the defaults for tables. The library cannot see that rows in memory are a table."""
-    name, _, rest = problem.partition(":")
+    spec = ffi.new("p2p_spec *")
+    check(lib.p2p_spec_parse(b"problem", problem.encode(), spec))
+    name, rest = text(spec.row.name), problem.partition(":")[2]
     automatic = [f"{key}=auto" for key in _TABLE_DEFAULTS]
     options = [option for option in rest.split(",") if option and option not in automatic]
     given = {option.partition("=")[0] for option in options}
-    missing = {keys[0] for keys in _automatic_options(name) if given.isdisjoint(keys)}
+    missing = {keys[0] for keys in _automatic_options(spec.row) if given.isdisjoint(keys)}
     added = [f"{key}={value}" for key, value in _TABLE_DEFAULTS.items() if key in missing]
     return f"{name}:{','.join(options + added)}" if added else problem
 
@@ -288,7 +286,7 @@ def solve(
     if "method" not in settings:
         _choose(swarm, objective, [*settings, "tolerance", *([] if rounds is None else ["rounds"])], transport)
     run = SwarmRun(swarm, objective, transport, byzantine, is_byzantine, _handle_of(start, X))
-    if lib.p2p_problem_is_plain_fit(_first_problem(objective)) and swarm["method"] != "newton":
+    if lib.p2p_problem_is_plain_fit(_first_problem(objective)) and swarm._canonical("method") != "newton":
         _minimum(objective)  # only newton finds out by itself that a fit does not exist
     result = Result(run, objective, swarm, means)
     _warn_of_small_shares(result._shares, is_byzantine)

@@ -89,6 +89,10 @@ class Swarm:
         if seat:
             check(lib.p2p_swarm_copy_nodes(self.handle, seat.nodes))
 
+    def _canonical(self, key: str) -> str:
+        """The spec of a key, which is the same for all its spellings."""
+        return text(lib.p2p_swarm_spec(self.handle, key.encode()).s)
+
     @classmethod
     def read(cls, file: Path, key: Path | None = None, **arguments: Any) -> "Swarm":
         """Read a description of `p2popt init`. Arguments and errors are those of `Swarm`."""

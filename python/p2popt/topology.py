@@ -16,6 +16,12 @@ if TYPE_CHECKING:
     import networkx
 
 
+def _sets_weights(mixing: str) -> bool:
+    spec = ffi.new("p2p_spec *")
+    check(lib.p2p_spec_parse(b"mixing", mixing.encode(), spec))
+    return bool(spec.traits & lib.P2P_SPEC_SETS_WEIGHTS)
+
+
 class Topology:
     """A connected graph with a mixing matrix W. `Swarm`, `solve` and `simulate` accept it as their `topology`.
 
@@ -52,7 +58,7 @@ class Topology:
         Raises:
             InvalidArgument: the graph is not connected, or the weights are missing or invalid.
         """
-        if weight is not None and (mixing != "auto" or graph.is_directed()):
+        if weight is not None and (_sets_weights(mixing) or graph.is_directed()):
             raise InvalidArgument(f"weight={weight!r}: expected an undirected graph, and no mixing rule")
         return cls._from_edges(list(graph), *_edges_of(graph, weight), graph.is_directed(), mixing)
 
@@ -67,7 +73,7 @@ class Topology:
             self.handle = new("p2p_topology", lib.p2p_topology_from_edges, *sizes, ends, weights or ffi.NULL)
         self.names = names
         self._make = functools.partial(cls._from_edges, names, ends, weights, directed, mixing)
-        if mixing != "auto":
+        if _sets_weights(mixing):
             self.handle = cls(self.spec, mixing=mixing).handle
             del self._file
         return self

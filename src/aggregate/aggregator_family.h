@@ -3,13 +3,14 @@
 #define P2PI_AGGREGATOR_FAMILY_H
 
 #include <p2popt/aggregator.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stddef.h>
 
 /** Entry i of aggregators.def, then of the registered rules; NULL past the last. */
 const p2p_entry *p2pi_aggregator_entry(size_t i);
 
-/** The canonical text of a spec, pre-aggregators and rule; cut at cap. P2P_EPARSE, P2P_EINVAL, P2P_ENOMEM. */
-p2p_status p2pi_aggregator_canonical(const char *spec, char *text, size_t cap);
+/** As p2p_spec_parse. */
+p2p_status p2pi_aggregator_parse(const char *text, p2p_spec *out);
 
 /**
  * Number of Byzantine vectors that a spec tolerates: the largest f of its members. A rule without the option f

@@ -5,6 +5,7 @@
 #include "base/idle_options.h"
 #include "base/option_value.h"
 #include "base/spec.h"
+#include "base/spec_reader.h"
 #include "base/text.h"
 
 #include <string.h>
@@ -89,15 +90,15 @@ p2pi_chain_parse(p2pi_chain *chain, p2pi_arena *arena, const char *spec)
 }
 
 p2p_status
-p2pi_aggregator_canonical(const char *spec, char *text, size_t cap)
+p2pi_aggregator_parse(const char *text, p2p_spec *out)
 {
     p2pi_arena *arena;
     p2pi_chain chain;
     p2p_status st = p2pi_arena_new(&arena);
 
-    text[0] = '\0';
-    if (st == P2P_OK && (st = p2pi_chain_parse(&chain, arena, spec)) == P2P_OK)
-        p2pi_text_append(text, cap, "%s", chain.spec);
+    if (st == P2P_OK && (st = p2pi_chain_parse(&chain, arena, text)) == P2P_OK)
+        st = p2pi_spec_fill(out, chain.spec, &chain.member[chain.count - 1].vt->entry,
+                            chain.member[0].vt->traits & P2PI_RULE_TRUSTS ? 0 : P2P_SPEC_ROBUST);
     p2pi_arena_destroy(&arena);
     return st;
 }
@@ -114,7 +115,7 @@ p2pi_aggregator_tolerance(const char *spec, size_t neighbours, size_t *count)
         const p2pi_chain_member *rule = &chain.member[chain.count - 1];
         const int64_t third = neighbours > 3 ? (int64_t)neighbours / 3 : 1;
 
-        *count = (size_t)option_f(rule, strcmp(rule->vt->entry.name, "mean") != 0 ? third : 0);
+        *count = (size_t)option_f(rule, rule->vt->traits & P2PI_RULE_TRUSTS ? 0 : third);
         for (size_t i = 0; i < chain.count; i++)
             if (chain.member[i].f > *count)
                 *count = chain.member[i].f;

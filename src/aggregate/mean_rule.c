@@ -25,7 +25,7 @@ const p2pi_aggregator_vt p2pi_aggregator_mean = {
     .entry = { .name = "mean",
                .help = "weighted mean, which tolerates no Byzantine node",
                .source = "Xiao, Boyd, Systems & Control Letters 53, 2004" },
-    .traits = P2PI_RULE_WEIGHTED,
+    .traits = P2PI_RULE_WEIGHTED | P2PI_RULE_TRUSTS,
     .least = 1,
     .breakdown = "0",
     .apply = mean_apply,

@@ -1,11 +1,9 @@
 #include "attack/honest_optimum.h"
 
-#include "base/spec_name.h"
-
 #include <p2popt/objective.h>
 #include <p2popt/unstable/objective_details.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stdlib.h>
-#include <string.h>
 
 static p2p_objective *
 honest_objective(const p2pi_role *role, const p2p_swarm *swarm)
@@ -15,7 +13,8 @@ honest_objective(const p2pi_role *role, const p2p_swarm *swarm)
     p2p_objective *objective = NULL;
     p2p_data *data = NULL;
 
-    if (p2pi_spec_has_name(rule, "own") || (*path != '\0' && p2p_data_read(&data, path, &all) != P2P_OK))
+    if ((p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_OWN_TABLES) ||
+        (*path != '\0' && p2p_data_read(&data, path, &all) != P2P_OK))
         return NULL;
     if (p2p_objective_new(&objective, p2p_swarm_get(swarm, "problem"), data, rule, role->nodes, role->seed) ==
             P2P_OK &&

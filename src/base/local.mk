@@ -18,7 +18,7 @@ libcore_la_SOURCES += \
 	%D%/option_value.c %D%/option_value.h \
 	%D%/sized.c %D%/sized.h \
 	%D%/span.c %D%/span.h \
-	%D%/spec.c %D%/spec.h %D%/spec_name.h \
+	%D%/spec.c %D%/spec.h %D%/spec_reader.h \
 	%D%/suggestion.c \
 	%D%/text.c %D%/text.h \
 	%D%/token.h \

@@ -3,9 +3,11 @@
 #include "base/common_names.h"
 #include "base/fail.h"
 #include "base/option_value.h"
+#include "base/spec_reader.h"
 #include "base/text.h"
 
 #include <p2popt/unstable/suggestion.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* A longer list of names would hide the rest of an error message. */
@@ -144,4 +146,34 @@ p2pi_spec_format(const p2p_entry *entry, const void *param, char *text, size_t c
             separator = ',';
         }
     }
+}
+
+p2p_status
+p2pi_spec_fill(p2p_spec *out, const char *canonical, const p2p_entry *row, unsigned traits)
+{
+    *out = (p2p_spec){ "", row, traits };
+    if (strlen(canonical) >= sizeof out->s)
+        return p2p_fail(P2P_EINVAL, "spec \"%.40s...\": expected at most %zu characters", canonical,
+                        sizeof out->s - 1);
+    strcpy(out->s, canonical);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_spec_read(const char *family, const p2p_entry *(*at)(size_t), const char *text, p2p_spec *out, size_t *index)
+{
+    char canonical[P2PI_SPEC_MAX];
+    p2pi_span name, options;
+    void *param;
+    p2p_status st;
+
+    p2pi_spec_split(p2pi_span_of(text), &name, &options);
+    if ((st = p2pi_spec_find(family, name, at, index)) != P2P_OK)
+        return st;
+    if ((param = malloc(at(*index)->param_size + 1)) == NULL)
+        return p2pi_fail_memory("spec", at(*index)->param_size);
+    if ((st = p2pi_spec_parse(family, at(*index), options, param)) == P2P_OK)
+        p2pi_spec_format(at(*index), param, canonical, sizeof canonical);
+    free(param);
+    return st == P2P_OK ? p2pi_spec_fill(out, canonical, at(*index), 0) : st;
 }

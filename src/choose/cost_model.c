@@ -2,7 +2,6 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
-#include <string.h>
 
 enum {
     MESSAGE_OVERHEAD = 120, /* bytes of the headers of p2popt, ZeroMQ and TCP */
@@ -196,7 +195,7 @@ terms_of(const p2pi_situation *is, const p2pi_plan *plan)
                     .lag = is->flags & P2PI_IF_COARSE ? sqrt(fmax(1, saving)) : 1,
                     .local_steps = fmax(1, plan->local_steps),
                     .root_hops = g->degree_min < g->degree_max ? 2 : 1,
-                    .lossy = strcmp(plan->compressor, "identity") != 0 };
+                    .lossy = plan->compresses };
 }
 
 /* A node sends these bytes to each neighbour. Its connections share the line. */

@@ -30,6 +30,7 @@ typedef struct {
     p2pi_law law;
     double local_steps; /* of a round */
     const char *compressor;
+    int compresses; /* the compressor is not identity */
     p2p_topology_figures graph;
 } p2pi_plan;
 

@@ -1,6 +1,6 @@
 #include "choose/masked_choice.h"
 
-#include "base/spec_name.h"
+#include "problem/problems.h"
 #include "swarm/description.h"
 
 #include <math.h>
@@ -9,31 +9,18 @@
 enum { DIM_MAX = 1024, ENTRY_BYTES = 40 };
 static const double longest_round = 600; /* seconds */
 
-/* The name decides, because the table may be on another machine. */
-static const struct {
-    const char *problem, *method;
-} methods[] = {
-    { "least-squares", "newton" },
-    { "ridge", "newton" },
-    { "logistic", "newton" },
-    { "poisson", "newton" },
-    { "cox", "newton" },
-    { "softmax", "newton" },
-    { "lasso", "proximal-newton" },
-    { "elastic-net", "proximal-newton" },
-    { "huber", "proximal-newton" },
-    { "svm", "proximal-newton" },
-};
-
+/* The row decides, because the table may be on another machine. The problem of a program has none. */
 static const char *
 method_for(const p2p_swarm *swarm, const p2pi_situation *is)
 {
-    const char *problem = is->choice.problem != NULL ? p2p_problem_spec(is->choice.problem) : swarm->values.problem.s;
+    const p2pi_problem_vt *row =
+        is->choice.problem != NULL ? is->choice.problem->vt : p2pi_problem_row(&swarm->values.problem);
 
-    for (size_t k = 0; k < sizeof methods / sizeof *methods; k++)
-        if (p2pi_spec_has_name(problem, methods[k].problem))
-            return is->flags & P2PI_IF_PROX ? "proximal-newton" : methods[k].method;
-    return NULL;
+    if (row == NULL || !(row->traits & P2PI_PROBLEM_FIT))
+        return NULL;
+    return (is->flags & P2PI_IF_PROX) || (row->traits & (P2PI_PROBLEM_L1 | P2PI_PROBLEM_PIECEWISE))
+               ? "proximal-newton"
+               : "newton";
 }
 
 /* These are the conditions of p2p_swarm_unmasked, for a swarm that may have no nodes yet. */
@@ -46,7 +33,7 @@ keys_allow_masks(const p2pi_description *v, const p2pi_situation *is)
     const int is_complete =
         p2pi_situation_topology_is_free(is) || ((is->flags & P2PI_IF_ROOT) && 2 * is->graph.edges == n * (n - 1));
 
-    return p2pi_spec_has_name(v->shard.s, "own") && n >= 3 && !(is->flags & obstacles) &&
+    return (v->shard.traits & P2P_SPEC_OWN_TABLES) && n >= 3 && !(is->flags & obstacles) &&
            (is->flags & P2PI_IF_WHOLE) && is_complete && (v->min_nodes == 0 || (size_t)v->min_nodes >= n);
 }
 

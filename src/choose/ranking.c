@@ -1,5 +1,6 @@
 #include "choose/ranking.h"
 
+#include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
@@ -52,8 +53,7 @@ is_compressed_gossip(const p2pi_plan *plan)
 {
     const p2pi_law law = plan->law;
 
-    return strcmp(plan->compressor, "identity") != 0 && law != P2PI_LAW_NEWTON && law != P2PI_LAW_CENTRAL &&
-           law != P2PI_LAW_LOCAL_CORRECTED;
+    return plan->compresses && law != P2PI_LAW_NEWTON && law != P2PI_LAW_CENTRAL && law != P2PI_LAW_LOCAL_CORRECTED;
 }
 
 static double
@@ -94,7 +94,9 @@ estimate(void *user, const p2pi_candidate *c, const char *topology)
 {
     ranking *self = user;
     const p2pi_situation *is = self->situation;
-    p2pi_plan plan = { c->law, c->local_steps, is->compressor != NULL ? is->compressor : c->compressor, is->graph };
+    const char *compressor = is->compressor != NULL ? is->compressor : c->compressor;
+    p2pi_plan plan = { c->law, c->local_steps, compressor,
+                       (p2p_spec_traits("compressor", compressor) & P2P_SPEC_COMPRESSES) != 0, is->graph };
     p2pi_estimate e = { c, plan.compressor, topology, .is_preferred = is_compressed_gossip(&plan) };
     p2p_status st;
 

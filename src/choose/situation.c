@@ -2,9 +2,9 @@
 
 #include "base/host.h"
 #include "base/sized.h"
-#include "base/spec_name.h"
 #include "data/origin.h"
 #include "problem/bound.h"
+#include "problem/problems.h"
 #include "swarm/description.h"
 
 #include <math.h>
@@ -19,17 +19,6 @@ enum { HESSIAN_DIM_MAX = 1024, ASSUMED_DIM = 1000, ASSUMED_SAMPLES = 1000, ASSUM
 
 /* Sites that are connected by the internet: 10 Mbit/s and 30 ms. */
 static const double assumed_line = 1.25e6, assumed_latency = 0.03;
-
-#define NAMES(...) ((const char *const[]){ __VA_ARGS__, NULL })
-
-static int
-is_one_of(const char *spec, const char *const *names)
-{
-    for (; *names != NULL; names++)
-        if (p2pi_spec_has_name(spec, *names))
-            return 1;
-    return 0;
-}
 
 int
 p2pi_situation_is_given(const p2pi_situation *self, const char *key)
@@ -59,19 +48,18 @@ p2pi_situation_topology_is_free(const p2pi_situation *self)
 static unsigned
 flags_of_problem(p2p_problem *problem)
 {
-    const char *spec = p2p_problem_spec(problem);
+    const unsigned traits = problem->vt != NULL ? problem->vt->traits : 0;
     const unsigned has = p2p_problem_flags(problem);
     const unsigned flags = (has & P2P_PROBLEM_PROX ? P2PI_IF_PROX : 0) |
                            (p2pi_bound_exists(problem) ? P2PI_IF_BOUND : 0) |
-                           (is_one_of(spec, NAMES("least-squares", "lasso")) ? P2PI_IF_FLAT : 0);
+                           (traits & P2PI_PROBLEM_FLAT ? P2PI_IF_FLAT : 0);
     const unsigned convex = P2PI_IF_CONVEX | (p2p_problem_dim(problem) <= HESSIAN_DIM_MAX ? P2PI_IF_HESSIAN : 0);
 
     if (has & (P2P_PROBLEM_ZERO | P2P_PROBLEM_GAME))
         return flags | (has & P2P_PROBLEM_GAME ? P2PI_IF_GAME : P2PI_IF_AVERAGE);
-    if (is_one_of(spec, NAMES("huber", "svm")))
+    if (traits & P2PI_PROBLEM_PIECEWISE)
         return flags | convex;
-    if (is_one_of(spec, NAMES("least-squares", "ridge", "lasso", "elastic-net", "logistic", "softmax", "rvfl",
-                              "quadratic")))
+    if (traits & P2PI_PROBLEM_SMOOTH)
         return flags | convex | P2PI_IF_SMOOTH;
     return flags | (has & P2P_PROBLEM_NETWORK ? P2PI_IF_NETWORK : 0);
 }
@@ -109,10 +97,9 @@ add_problem(p2pi_situation *self, p2p_problem *problem, size_t nodes)
  * name alone counts. No Hessians are sent, because their size is unknown.
  */
 static p2p_status
-assume_problem(p2pi_situation *self, const char *spec, const char *path)
+assume_problem(p2pi_situation *self, const p2p_spec *spec, const char *path)
 {
     double zero_one[] = { 0, 1 };
-    char name[64];
     p2p_problem *problem = NULL;
     p2pi_origin origin;
     p2p_data *data;
@@ -121,11 +108,10 @@ assume_problem(p2pi_situation *self, const char *spec, const char *path)
     if (st != P2P_OK)
         return st;
     data->whole->is_user_table = p2pi_origin_find(&origin, path) == P2P_OK && p2pi_origin_is_user_table(&origin);
-    if (is_one_of(spec, NAMES("cox")))
+    if (p2pi_problem_row(spec)->auxiliaries >> P2PI_TIMES & 1)
         data->auxiliary[P2PI_TIMES] = zero_one;
-    snprintf(name, sizeof name, "%.*s", (int)strcspn(spec, ":"), spec);
-    if (p2p_problem_new(&problem, spec, data, P2P_F64, 0, 1, 0) == P2P_OK ||
-        p2p_problem_new(&problem, name, data, P2P_F64, 0, 1, 0) == P2P_OK)
+    if (p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, 1, 0) == P2P_OK ||
+        p2p_problem_new(&problem, spec->row->name, data, P2P_F64, 0, 1, 0) == P2P_OK)
         self->flags |= flags_of_problem(problem) & ~(unsigned)P2PI_IF_HESSIAN;
     if (data->whole->is_user_table && p2p_problem_is_plain_fit(problem))
         self->flags |= P2PI_IF_PLAIN;
@@ -138,7 +124,8 @@ assume_problem(p2pi_situation *self, const char *spec, const char *path)
 static p2p_status
 add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
 {
-    const char *path = p2p_swarm_get(swarm, "data"), *spec = p2p_swarm_get(swarm, "problem");
+    const char *path = p2p_swarm_get(swarm, "data");
+    const p2p_spec *spec = &swarm->values.problem;
     const size_t nodes = self->choice.nodes;
     p2p_problem *problem = NULL;
     p2p_data *data = NULL;
@@ -146,8 +133,8 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
     if (*path == '\0')
         self->flags |= P2PI_IF_PROGRAM | P2PI_IF_NOISE;
     if ((*path == '\0' || p2p_data_read(&data, path, NULL) == P2P_OK) &&
-        p2p_problem_new(&problem, spec, data, P2P_F64, 0, data != NULL ? 1 : nodes, seed_of(swarm)) == P2P_OK)
-        add_problem(self, problem, p2pi_spec_has_name(p2p_swarm_get(swarm, "shard"), "own") ? 1 : nodes);
+        p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, data != NULL ? 1 : nodes, seed_of(swarm)) == P2P_OK)
+        add_problem(self, problem, swarm->values.shard.traits & P2P_SPEC_OWN_TABLES ? 1 : nodes);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
     return self->assumed.dim && *path != '\0' ? assume_problem(self, spec, path) : P2P_OK;
@@ -175,16 +162,16 @@ suits_momentum(const p2p_compressor_constants *c, size_t dim)
 
 /* The nodes report a compressor that does not fit the dimension. */
 static unsigned
-flags_of_compressor(const char *spec, double dim)
+flags_of_compressor(const p2p_spec *spec, double dim)
 {
     const p2p_shape shape = { (size_t)dim, P2P_F64, 1 };
     unsigned flags = P2PI_IF_LOSSY | P2PI_IF_COARSE;
     const p2p_compressor_constants *c;
     p2p_compressor *compressor;
 
-    if (strcmp(spec, "identity") == 0)
+    if (spec->row != NULL && !(spec->traits & P2P_SPEC_COMPRESSES))
         return P2PI_IF_HESSIAN;
-    if (p2p_compressor_new(&compressor, spec, &shape) != P2P_OK)
+    if (p2p_compressor_new(&compressor, spec->s, &shape) != P2P_OK)
         return flags;
     c = p2p_compressor_constants_of(compressor);
     flags |= c->traits & P2P_UNBIASED ? P2PI_IF_UNBIASED : 0;
@@ -211,16 +198,16 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
 
     if (p2pi_situation_is_given(self, "compressor")) {
         self->compressor = p2p_swarm_get(swarm, "compressor");
-        of_compressor = flags_of_compressor(self->compressor, self->dim);
+        of_compressor = flags_of_compressor(&swarm->values.compressor, self->dim);
     }
     if (!whole || !(of_compressor & P2PI_IF_HESSIAN))
         self->flags &= ~(unsigned)P2PI_IF_HESSIAN;
     self->flags |= (of_compressor & ~(unsigned)P2PI_IF_HESSIAN) | (whole ? P2PI_IF_WHOLE : 0) |
                    (differs(swarm, "layer", "") ? P2PI_IF_COARSE : 0) | (batch > 0 ? P2PI_IF_NOISE : 0) |
-                   (differs(swarm, "aggregator", "mean") ? P2PI_IF_ROBUST : 0) |
+                   (swarm->values.aggregator.traits & P2P_SPEC_ROBUST ? P2PI_IF_ROBUST : 0) |
                    (differs(swarm, "tolerate", "0") ? P2PI_IF_TOLERATE : 0) |
-                   (differs(swarm, "channel", "none") ? P2PI_IF_CHANNEL : 0) |
-                   (is_one_of(p2p_swarm_get(swarm, "shard"), NAMES("contiguous", "shuffled")) ? P2PI_IF_SIMILAR : 0);
+                   (swarm->values.channel.traits & P2P_SPEC_NOISY ? P2PI_IF_CHANNEL : 0) |
+                   (swarm->values.shard.traits & P2P_SPEC_SIMILAR ? P2PI_IF_SIMILAR : 0);
     if (batch > 0 || ((self->flags & P2PI_IF_NETWORK) && !p2pi_situation_is_given(self, "batch")))
         self->samples = fmin(self->samples, batch > 0 ? batch : P2PI_NETWORK_BATCH);
     self->every = swarm->values.every;

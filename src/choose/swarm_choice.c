@@ -12,7 +12,6 @@
 #include <p2popt/unstable/choice.h>
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
-#include <string.h>
 
 enum { USUAL_ROUNDS = 1000, ROUNDS_MAX = 1000000, REPORTS = 100, REPORT_EVERY_MAX = 100, DAY = 86400 };
 enum { MASKED_ROUNDS = 200 };
@@ -213,7 +212,7 @@ choose_fastest(decision *self)
 static p2p_status
 choose_tolerant(decision *self)
 {
-    const p2pi_plan plan = { P2PI_LAW_GOSSIP, 1, "identity", self->situation.graph };
+    const p2pi_plan plan = { P2PI_LAW_GOSSIP, 1, "identity", 0, self->situation.graph };
     const long long tolerated = self->swarm->values.tolerate;
 
     self->status = p2pi_tolerant_choice(self->swarm, &self->situation);

@@ -32,6 +32,6 @@ p2pi_tolerant_choice(p2p_swarm *swarm, p2pi_situation *situation)
     p2p_topology_destroy(&graph);
     choice->reason[0] = '\0';
     p2pi_text_append(choice->reason, sizeof choice->reason, "--method %s --aggregator %s --topology %s", v->method.s,
-                     v->aggregator.s, v->topology.s);
+                     p2p_swarm_get(swarm, "aggregator"), v->topology.s);
     return st;
 }

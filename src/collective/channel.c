@@ -2,6 +2,7 @@
 
 #include "base/fail.h"
 #include "base/spec.h"
+#include "base/spec_reader.h"
 
 #include <math.h>
 #include <p2popt/random.h>
@@ -46,6 +47,16 @@ const p2p_entry *
 p2pi_channel_entry(size_t i)
 {
     return i < CHANNELS ? &entries[i] : NULL;
+}
+
+p2p_status
+p2pi_channel_spec(const char *text, p2p_spec *out)
+{
+    size_t index;
+    const p2p_status st = p2pi_spec_read("channel", p2pi_channel_entry, text, out, &index);
+
+    out->traits = st == P2P_OK && index != NONE ? P2P_SPEC_NOISY : 0;
+    return st;
 }
 
 p2p_status

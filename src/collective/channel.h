@@ -15,6 +15,7 @@
 #include "base/arena.h"
 
 #include <p2popt/method.h>
+#include <p2popt/unstable/spec_traits.h>
 
 typedef struct p2pi_channel p2pi_channel;
 
@@ -30,6 +31,9 @@ typedef struct {
 
 /** Entry i of the family; NULL past the last. */
 const p2p_entry *p2pi_channel_entry(size_t i);
+
+/** As p2p_spec_parse. */
+p2p_status p2pi_channel_spec(const char *text, p2p_spec *out);
 
 /** The channel that a spec names, in an arena; NULL if it adds nothing. seed: the swarm's. */
 p2p_status p2pi_channel_open(p2pi_channel **out, const char *spec, uint64_t seed, p2pi_arena *arena);

@@ -4,6 +4,7 @@
 #include "collective/basis.h"
 #include "collective/filtering.h"
 #include "collective/gossip_kernels.h"
+#include "compress/compressor_traits.h"
 #include "compress/half_layers.h"
 
 #include <math.h>
@@ -43,7 +44,7 @@ find_compressor(const p2p_collective *c, const char *spec, size_t dim, p2p_compr
 
     p2p_problem_layers(c->comm->problem, &layers, &layer);
     if (st != P2P_OK || !(c->flags & P2P_BY_LAYERS) || dim > 0 || (layers == 1 && layer[0].cols == 1) ||
-        (traits_of(*out) & (P2P_STATEFUL | P2P_LOSSLESS)) || strncmp(spec, "layers", 6) == 0)
+        (traits_of(*out) & (P2P_STATEFUL | P2P_LOSSLESS)) || (p2pi_compressor_traits(*out) & P2PI_LAYERWISE))
         return st;
     snprintf(text, sizeof text, "layers(%s)", spec);
     return p2pi_comm_compressor(c->comm, text, 0, out);
@@ -102,7 +103,7 @@ open_transfer(p2p_collective *c, const char *spec, const p2p_collective_config *
     if (st != P2P_OK || (st = narrow(c, config, &model.compressor)) != P2P_OK ||
         (st = p2pi_pool_claim(c->comm->pool, &model.compressor)) != P2P_OK)
         return st;
-    plain = strcmp(p2p_compressor_spec(model.compressor), "identity") == 0;
+    plain = (p2pi_compressor_traits(model.compressor) & P2PI_IDENTITY) != 0;
     if (!plain && decodes_on_arrival(c, config->dim, &model))
         model.flags |= P2PI_DECODED;
     else if (!plain && keeps_echo(c))

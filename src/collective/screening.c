@@ -5,7 +5,6 @@
 #include "base/fail.h"
 
 #include <math.h>
-#include <string.h>
 
 static p2p_status
 open_rule(p2pi_screening *self, const char *spec, size_t count, p2p_view shape)
@@ -41,17 +40,17 @@ p2p_status
 p2pi_screening_init(p2pi_screening *self, p2pi_group *group, const char *spec, p2p_view shape, p2pi_states *states)
 {
     const int root = p2pi_group_is_root(group);
-    p2p_status st;
+    p2p_spec parsed = { 0 };
+    p2p_status st = spec != NULL ? p2pi_aggregator_parse(spec, &parsed) : P2P_OK;
 
     *self = (p2pi_screening){ .group = group, .spec = "mean" };
-    if (spec == NULL || strcmp(spec, "mean") == 0)
-        return P2P_OK;
-    if ((st = open_rule(self, spec, root ? group->degree : group->nodes - 1, shape)) != P2P_OK)
+    if (st != P2P_OK || !(parsed.traits & P2P_SPEC_ROBUST) ||
+        (st = open_rule(self, spec, root ? group->degree : group->nodes - 1, shape)) != P2P_OK)
         return st;
-    if ((self->spec = p2pi_arena_text(states->arena, p2pi_aggregator_spec(self->rule))) == NULL)
+    if ((self->spec = p2pi_arena_text(states->arena, parsed.s)) == NULL)
         return P2P_ENOMEM;
-    self->robust = strcmp(self->spec, "mean") != 0;
-    if (root && self->robust)
+    self->robust = 1;
+    if (root)
         return take_memory(self, states);
     p2p_aggregator_destroy(&self->rule);
     return P2P_OK;

@@ -1,6 +1,7 @@
 #include "collective/transfer.h"
 
 #include "collective/gossip_kernels.h"
+#include "compress/compressor_traits.h"
 
 #include <math.h>
 #include <p2popt/unstable/compressor_frames.h>
@@ -19,7 +20,7 @@ p2pi_transfer_init(p2pi_transfer *self, p2pi_group *group, p2pi_arena *arena)
 
     self->group = group;
     self->scale = 1;
-    self->plain = self->compressor == NULL || strcmp(p2p_compressor_spec(self->compressor), "identity") == 0;
+    self->plain = self->compressor == NULL || (p2pi_compressor_traits(self->compressor) & P2PI_IDENTITY);
     if (self->accept == NULL)
         self->accept = p2pi_transfer_accept;
     if (self->bound == 0)

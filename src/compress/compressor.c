@@ -236,33 +236,26 @@ p2pi_compressor_weigh(p2p_compressor *self, const double *weights)
     self->codec->weights = weights;
 }
 
-/* If the errors of different entries are uncorrelated, only the diagonal of a matrix weights them. */
-static int
-has_uncorrelated_errors(p2pi_span name)
+unsigned
+p2pi_compressor_traits(const p2p_compressor *self)
 {
-    static const char *const names[] = { "randk", "bernoulli", "qinf", "qsgd", "cnat", "terngrad", NULL };
-    size_t i = 0;
-
-    while (names[i] != NULL && !p2pi_span_is(name, names[i]))
-        i++;
-    return names[i] != NULL;
+    return p2pi_codec_traits(self->codec);
 }
 
+/* If the errors of different entries are uncorrelated, only the diagonal of a matrix weights them. */
 double
 p2p_compressor_weighted_error(const p2p_compressor *self, const double *diagonal, double largest, double *omega)
 {
     const p2pi_codec *c = self->codec;
-    p2pi_span name, options;
 
-    p2pi_spec_split(p2pi_span_of(self->spec), &name, &options);
-    if (p2pi_span_is(name, "steps")) {
+    if (p2pi_codec_traits(c) & P2PI_WEIGHS) {
         const p2pi_steps_error error = p2pi_steps_of(c->part[0].param, c->shape.dim, diagonal, NULL);
 
         *omega = error.omega;
         return error.weighted;
     }
     *omega = c->info.constants.traits & P2P_LOSSLESS ? 0 : c->info.constants.omega;
-    if (has_uncorrelated_errors(name))
+    if (p2pi_codec_traits(c) & P2PI_UNCORRELATED)
         return *omega * p2p_vec_norminf((p2p_view){ diagonal, c->shape.dim, P2P_F64 });
     return *omega * largest;
 }

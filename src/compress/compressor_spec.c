@@ -9,6 +9,7 @@
  * Inside parentheses key=value belongs to the scheme if that is one of its keys, else to the compressor before it;
  * the keys of schemes and parts differ (a test holds them to that).
  */
+#include "base/spec_reader.h"
 #include "compress/compressor_registry.h"
 #include "compress/pipeline/pipeline.h"
 
@@ -333,17 +334,59 @@ p2pi_codec_format(const p2pi_codec *c, char *text, size_t cap)
     p2pi_text_append(text, cap, "%s%s)", options != NULL ? "," : "", options != NULL ? options + 1 : "");
 }
 
-p2p_status
-p2pi_compressor_canonical(const char *spec, char *text, size_t cap)
+/* ---- traits */
+
+static const p2pi_choice *
+first_part(const p2pi_codec *c)
 {
+    return &c->part[c->part[0].member == NULL];
+}
+
+unsigned
+p2pi_codec_traits(const p2pi_codec *c)
+{
+    const p2pi_choice *first = first_part(c);
+    const p2p_option *options = first->member->entry.options;
+    unsigned traits = first->member->traits;
+
+    if ((traits & P2PI_IDENTITY) && (c->part[1].member != NULL || !p2pi_option_is_usual(options, first->param)))
+        traits &= ~(unsigned)P2PI_IDENTITY;
+    if ((traits & P2PI_NEEDS_ROWS) && *(const int64_t *)p2pi_choice_option(first, "rows", P2P_OPT_INT) != 0)
+        traits &= ~(unsigned)P2PI_NEEDS_ROWS;
+    for (size_t i = 0; i < P2PI_OPERANDS_MAX && c->operand[i] != NULL; i++)
+        traits |= p2pi_codec_traits(c->operand[i]) & P2PI_HAS_LAYERWISE;
+    return traits & P2PI_LAYERWISE ? traits | P2PI_HAS_LAYERWISE : traits;
+}
+
+/* out may be NULL. */
+static p2p_status
+read_spec(const char *text, p2p_spec *out, unsigned *traits)
+{
+    char canonical[P2PI_SPEC_MAX];
     p2pi_arena *arena;
     p2pi_codec *c;
     p2p_status st = p2pi_arena_new(&arena);
 
-    if (st != P2P_OK)
-        return st;
-    if ((st = p2pi_codec_open(&c, spec, NULL, arena)) == P2P_OK)
-        p2pi_codec_format(c, text, cap);
+    *traits = 0;
+    if (st == P2P_OK && (st = p2pi_codec_open(&c, text, NULL, arena)) == P2P_OK)
+        *traits = p2pi_codec_traits(c);
+    if (st == P2P_OK && out != NULL) {
+        p2pi_codec_format(c, canonical, sizeof canonical);
+        st = p2pi_spec_fill(out, canonical, &first_part(c)->member->entry,
+                            *traits & P2PI_IDENTITY ? 0 : P2P_SPEC_COMPRESSES);
+    }
     p2pi_arena_destroy(&arena);
     return st;
+}
+
+p2p_status
+p2pi_compressor_traits_of(const char *spec, unsigned *traits)
+{
+    return read_spec(spec, NULL, traits);
+}
+
+p2p_status
+p2pi_compressor_parse(const char *text, p2p_spec *out)
+{
+    return read_spec(text, out, &(unsigned){ 0 });
 }

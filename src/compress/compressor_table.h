@@ -13,6 +13,7 @@
 #define P2PI_COMPRESSOR_TABLE_H
 
 #include "base/arena.h"
+#include "compress/compressor_traits.h"
 #include "compress/echo.h"
 #include "compress/kernels/reals.h"
 #include "compress/layered_spec.h"
@@ -156,6 +157,7 @@ typedef struct {
     const p2pi_scheme *scheme;                   /* neither */
     size_t operands;                             /* compressors in parentheses behind the name of a scheme */
     int follows;                                 /* C+NAME:options is another way to write NAME(C,options) */
+    unsigned traits;                             /* see compressor_traits.h */
     size_t work; /* bytes of the member's own struct, which it finds zeroed in `work` */
     /**
      * Open a scheme: check the options, fill c->info, take state and scratch from the arena. c->info starts without
@@ -206,12 +208,8 @@ void p2pi_compressor_weigh(p2p_compressor *self, const double *weights);
 /** Canonical text of an opened compressor. */
 void p2pi_codec_format(const p2pi_codec *c, char *text, size_t cap);
 
-/**
- * Canonical text of a spec, checked as far as it can be without a shape: names, options and what they may join.
- *
- * @return P2P_OK; P2P_EPARSE, P2P_EINVAL as p2p_compressor_new; P2P_ENOMEM.
- */
-p2p_status p2pi_compressor_canonical(const char *spec, char *text, size_t cap);
+/** As p2pi_compressor_traits. */
+unsigned p2pi_codec_traits(const p2pi_codec *c);
 
 /** Entry i of compressors.def; NULL past the last. */
 const p2p_entry *p2pi_compressor_entry(size_t i);

@@ -3,7 +3,6 @@
 #include "compress/operand.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { HALF = P2P_LAYER_F16 | P2P_LAYER_BF16 };
 
@@ -29,13 +28,15 @@ p2pi_narrow_spec(p2pi_layers layers, char *spec, size_t cap)
     unsigned format = layers.count > 0 ? HALF : 0, any = 0;
     p2pi_arena *arena;
     p2pi_codec *c;
+    unsigned traits;
     p2p_status st = P2P_OK;
 
     for (size_t i = 0; i < layers.count; i++) {
         format &= layers.at[i].flags;
         any |= layers.at[i].flags & HALF;
     }
-    if (format != any && layers.count <= P2PI_LAYERS_MOST && strcmp(spec, "identity") == 0)
+    if (format != any && layers.count <= P2PI_LAYERS_MOST &&
+        (st = p2pi_compressor_traits_of(spec, &traits)) == P2P_OK && (traits & P2PI_IDENTITY))
         snprintf(spec, cap, "layers(identity)");
     if (format == 0 || (st = p2pi_arena_new(&arena)) != P2P_OK)
         return st;

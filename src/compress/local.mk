@@ -1,7 +1,7 @@
 libcore_la_SOURCES += \
 	%D%/collective.c %D%/collective.h \
 	%D%/compress_draws.c %D%/compress_draws.h \
-	%D%/compressor.c %D%/compressor_spec.c %D%/compressor_table.h %D%/matrix_shape.h \
+	%D%/compressor.c %D%/compressor_spec.c %D%/compressor_table.h %D%/compressor_traits.h %D%/matrix_shape.h \
 	%D%/compressor_registry.c %D%/compressor_registry.h %D%/compressors.def \
 	%D%/echo.h \
 	%D%/error_memory.c %D%/error_memory.h \

@@ -7,7 +7,9 @@
 #include "data/partition.h"
 
 #include "base/fail.h"
+#include "base/option_value.h"
 #include "base/spec.h"
+#include "base/spec_reader.h"
 #include "base/text.h"
 
 #include <math.h>
@@ -26,6 +28,7 @@ typedef struct {
 typedef struct {
     p2p_entry entry;
     p2p_status (*partition)(const partition_param *param, const p2pi_deck *m, p2pi_partition *out);
+    unsigned traits; /* of a p2p_spec */
 } rule_vt;
 
 /* floor(i rows / nodes) = i floor(rows / nodes) + floor(i (rows mod nodes) / nodes) */
@@ -344,17 +347,24 @@ static const p2p_option own_options[] = {
 };
 static const rule_vt rules[] = {
     { { "contiguous", "equal blocks in the order of the file", "", seed_option, sizeof(partition_param) },
-      contiguous },
-    { { "shuffled", "equal blocks of a random order", "", seed_option, sizeof(partition_param) }, shuffled },
+      contiguous,
+      P2P_SPEC_SIMILAR },
+    { { "shuffled", "equal blocks of a random order", "", seed_option, sizeof(partition_param) },
+      shuffled,
+      P2P_SPEC_SIMILAR | P2P_SPEC_DRAWS },
     { { "by-label", "equal blocks of the rows sorted by label: few classes per node", "", seed_option,
         sizeof(partition_param) },
-      by_label },
+      by_label,
+      0 },
     { { "dirichlet", "random fractions of each class", "arXiv:1909.06335", dirichlet_options,
         sizeof(partition_param) },
-      dirichlet },
-    { { "own", "each node has its own file", "", own_options, sizeof(partition_param) }, own },
-    { { "column", "one node for each value of a column", "", column_options, sizeof(partition_param) }, by_column },
-    { { "all", "each node has all rows", "", seed_option, sizeof(partition_param) }, all },
+      dirichlet,
+      P2P_SPEC_DRAWS },
+    { { "own", "each node has its own file", "", own_options, sizeof(partition_param) }, own, P2P_SPEC_OWN_TABLES },
+    { { "column", "one node for each value of a column", "", column_options, sizeof(partition_param) },
+      by_column,
+      P2P_SPEC_BY_COLUMN },
+    { { "all", "each node has all rows", "", seed_option, sizeof(partition_param) }, all, 0 },
 };
 
 static const p2p_entry *
@@ -389,6 +399,25 @@ parse(const char *rule, size_t *index, partition_param *param)
     if (rules[*index].partition == by_column)
         return parse_column(&rules[*index].entry, options, param);
     return p2pi_spec_parse("shard rule", &rules[*index].entry, options, param);
+}
+
+p2p_status
+p2pi_partition_spec(const char *text, p2p_spec *out)
+{
+    char canonical[P2PI_SPEC_MAX];
+    partition_param param;
+    size_t i;
+    const p2p_status st = parse(text, &i, &param);
+    unsigned traits;
+
+    if (st != P2P_OK)
+        return st;
+    traits = rules[i].traits | (p2pi_partition_held_out(param.validation, 1) > 0 ? P2P_SPEC_HOLDS_OUT : 0);
+    if (rules[i].partition != contiguous || (traits & P2P_SPEC_HOLDS_OUT) ||
+        !p2pi_option_is_usual(seed_option, &param))
+        traits |= P2P_SPEC_NEEDS_DATA;
+    p2pi_spec_format(&rules[i].entry, &param, canonical, sizeof canonical);
+    return p2pi_spec_fill(out, canonical, &rules[i].entry, traits);
 }
 
 p2p_status

@@ -4,6 +4,8 @@
 
 #include "data/dataset.h"
 
+#include <p2popt/unstable/spec_traits.h>
+
 /**
  * Node i holds rows order[cut[i]] .. order[cut[i + 1] - 1], in this order; those behind cut[nodes] are held out for
  * validation.
@@ -28,6 +30,9 @@ typedef struct {
 
 /** Number of rows that the option validation holds out. */
 size_t p2pi_partition_held_out(p2p_count wanted, size_t rows);
+
+/** As p2p_spec_parse. */
+p2p_status p2pi_partition_spec(const char *text, p2p_spec *out);
 
 /** Parse a rule. NULL is contiguous. P2P_EPARSE, P2P_EINVAL. */
 p2p_status p2pi_partition_check(const char *rule, p2pi_shard_rule *out);

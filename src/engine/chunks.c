@@ -1,6 +1,6 @@
 #include "engine/chunks.h"
 
-#include <string.h>
+#include "compress/compressor_traits.h"
 
 size_t
 p2pi_chunk_entries(p2p_view x, size_t bytes)
@@ -33,7 +33,8 @@ fits(const p2pi_transfer *t, size_t entries)
     p2p_compressor *chunk;
     int proportional;
 
-    if ((p2p_compressor_constants_of(t->compressor)->traits & P2P_STATEFUL) || strstr(spec, "layers") != NULL ||
+    if ((p2p_compressor_constants_of(t->compressor)->traits & P2P_STATEFUL) ||
+        (p2pi_compressor_traits(t->compressor) & P2PI_HAS_LAYERWISE) ||
         p2p_compressor_new(&chunk, spec, &shape) != P2P_OK)
         return 0;
     proportional = bits_of(chunk) / (double)entries <= 1.05 * bits_of(t->compressor) / (double)t->shape.dim;

@@ -8,6 +8,7 @@
 #include "collective/reduce/masked_route.h"
 #include "collective/reduce/root_routes.h"
 #include "collective/reduce/summed_route.h"
+#include "compress/compressor_traits.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,12 +31,6 @@ static const struct {
 };
 
 static int
-is_identity(const char *spec)
-{
-    return spec != NULL && strcmp(spec, "identity") == 0;
-}
-
-static int
 may_be_compact(const p2p_collective_config *c)
 {
     return c->route == P2P_GOSSIP &&
@@ -46,7 +41,7 @@ may_be_compact(const p2p_collective_config *c)
 
 /* These functions return the rule that a configuration breaks, or NULL. */
 static const char *
-wrong_flags(const p2p_collective_config *c)
+wrong_flags(const p2p_collective_config *c, unsigned traits)
 {
     const int references = c->memory == P2P_REFERENCE;
 
@@ -62,7 +57,7 @@ wrong_flags(const p2p_collective_config *c)
     if ((c->flags & (P2P_EACH | P2P_SUMMED | P2P_NUMBER)) && (c->others != NULL || c->basis != NULL))
         return "P2P_EACH, P2P_SUMMED and P2P_NUMBER accept no other compressors and no basis";
     if (((c->flags & P2P_NUMBER) || c->route == P2P_PAIRWISE) &&
-        (c->memory != P2P_FORGET || !is_identity(c->compressor) || (c->flags & P2P_BY_RULE)))
+        (c->memory != P2P_FORGET || !(traits & P2PI_IDENTITY) || (c->flags & P2P_BY_RULE)))
         return "P2P_NUMBER and P2P_PAIRWISE need compressor identity, no memory and no aggregator";
     return NULL;
 }
@@ -116,11 +111,11 @@ shape_of(const p2pi_part *self, const p2p_collective_config *config)
 }
 
 static p2p_status
-check_config(const p2pi_part *self, const p2p_collective_config *config)
+check_config(const p2pi_part *self, const p2p_collective_config *config, unsigned traits)
 {
     const char *rule;
 
-    if ((rule = wrong_flags(config)) || (rule = wrong_memory(config, shape_of(self, config))) ||
+    if ((rule = wrong_flags(config, traits)) || (rule = wrong_memory(config, shape_of(self, config))) ||
         (rule = wrong_use(self, config)))
         return p2p_fail(P2P_EINVAL, "method \"%s\": p2p_open: %s", self->setting.method, rule);
     return P2P_OK;
@@ -145,10 +140,11 @@ scale_compressor(p2pi_part *self)
 {
     char spec[P2PI_SPEC_MAX + 8];
     p2p_compressor *scaled;
-    p2p_status st;
+    unsigned traits;
+    p2p_status st = p2pi_compressor_traits_of(self->configured, &traits);
 
-    if (strncmp(self->configured, "scaled(", 7) == 0) /* a part gets the scaled compressor of the whole vector */
-        return P2P_OK;
+    if (st != P2P_OK || (traits & P2PI_SCALES)) /* a part gets the scaled compressor of the whole vector */
+        return st;
     snprintf(spec, sizeof spec, "scaled(%s)", self->configured);
     if ((st = p2pi_comm_compressor(&self->comm, spec, 0, &scaled)) == P2P_OK)
         self->compressor = p2p_compressor_spec(scaled);
@@ -173,12 +169,10 @@ note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config 
     return self->chosen != NULL && self->drawn != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
-/* The compressor of the swarm counts as compressing, even if it is identity. */
 static p2p_collective *
-new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_config *config)
+new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_config *config, int compresses)
 {
     p2p_collective *c = p2pi_arena_take(self->comm.arena, sizeof *c);
-    const int compresses = config->compressor == self->compressor || !is_identity(config->compressor);
     unsigned stream = 1;
 
     if (c == NULL)
@@ -197,7 +191,7 @@ new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_co
 }
 
 static p2p_status
-open_collective(p2pi_part *self, const p2p_collective_config *config, p2p_collective **out)
+open_collective(p2pi_part *self, const p2p_collective_config *config, int compresses, p2p_collective **out)
 {
     const p2pi_route *route = self->comm.share.entry_bits > 0 ? &p2pi_route_masked : route_of(config);
     p2p_status st = route->fits != NULL ? route->fits(&self->comm, config) : P2P_OK;
@@ -207,7 +201,7 @@ open_collective(p2pi_part *self, const p2p_collective_config *config, p2p_collec
         st = p2pi_storage_route(&self->comm, self->method->traits & P2P_METHOD_EXACT ? 2 : 1, &route);
     if (st != P2P_OK)
         return st;
-    if ((c = new_collective(self, route, config)) == NULL)
+    if ((c = new_collective(self, route, config, compresses)) == NULL)
         return P2P_ENOMEM;
     if ((st = route->open(c, config)) != P2P_OK || (st = p2pi_filter_open(c, config)) != P2P_OK ||
         (st = p2pi_pool_reserve(self->comm.pool, c->shape.dim * p2p_dtype_size(c->shape.type))) != P2P_OK)
@@ -217,20 +211,25 @@ open_collective(p2pi_part *self, const p2p_collective_config *config, p2p_collec
     return note_uses(self, c, config);
 }
 
+/* The compressor of the swarm counts as compressing, even if it is identity. */
 p2p_status
 p2p_open(p2p_context *m, p2p_collective **out, const p2p_collective_config *given)
 {
     const size_t size = given->size > 0 ? given->size : offsetof(p2p_collective_config, power) + sizeof given->power;
     p2pi_part *self = p2pi_part_of(m);
     p2p_collective_config config = { 0 };
+    unsigned traits = 0;
     p2p_status st;
 
     memcpy(&config, given, size < sizeof config ? size : sizeof config);
     *out = NULL;
-    if ((st = check_config(self, &config)) != P2P_OK ||
+    if (config.compressor != NULL && config.compressor[0] != '\0' &&
+        (st = p2pi_compressor_traits_of(config.compressor, &traits)) != P2P_OK)
+        return st;
+    if ((st = check_config(self, &config, traits)) != P2P_OK ||
         ((config.flags & P2P_SCALED) && (st = scale_compressor(self)) != P2P_OK))
         return st;
     if (config.compressor == NULL || config.compressor[0] == '\0')
         config.compressor = self->compressor;
-    return open_collective(self, &config, out);
+    return open_collective(self, &config, config.compressor == self->compressor || !(traits & P2PI_IDENTITY), out);
 }

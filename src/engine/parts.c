@@ -7,8 +7,10 @@
 #include "engine/fitting.h"
 #include "engine/method_options.h"
 #include "problem/problems.h"
+#include "topology/graph.h"
 
 #include <math.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <string.h>
@@ -110,7 +112,7 @@ make_group(p2pi_group *group, const p2pi_engine_config *config, p2pi_arena *aren
     const p2p_status st = p2pi_group_init(group, config->topology, config->rank, config->seed, arena);
 
     if (group->nodes == 2 && !p2pi_problem_is_built_in(config->problem) &&
-        strcmp(p2p_topology_spec(config->topology), "complete") == 0)
+        (config->topology->spec_traits & P2P_SPEC_COMPLETE))
         group->graph = P2PI_COMPLETE;
     return st;
 }

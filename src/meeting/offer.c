@@ -2,13 +2,13 @@
 
 #include "base/fail.h"
 #include "base/spec.h"
-#include "base/spec_name.h"
 #include "base/text.h"
 #include "data/formats/lines.h"
 #include "data/origin.h"
 #include "swarm/card_text.h"
 
 #include <errno.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
@@ -158,9 +158,9 @@ check(const p2p_swarm *offer, p2p_status status)
 
     if (strcmp(p2p_swarm_get(offer, "security"), "curve") != 0)
         return p2p_fail(status, "security %s: tickets need curve", p2p_swarm_get(offer, "security"));
-    if (*p2p_swarm_get(offer, "data") != '\0' && !p2pi_spec_has_name(shard, "own"))
+    if (*p2p_swarm_get(offer, "data") != '\0' && !(p2p_swarm_spec(offer, "shard")->traits & P2P_SPEC_OWN_TABLES))
         return p2p_fail(status, "shard %s: with tickets each site has its own table: expected own", shard);
-    if (names_file(p2p_swarm_get(offer, "mixing")))
+    if (p2p_swarm_spec(offer, "mixing")->traits & P2P_SPEC_FILE)
         return p2p_fail(status, "mixing %s names a file, which cannot travel with a ticket: expected a rule",
                         p2p_swarm_get(offer, "mixing"));
     return P2P_OK;

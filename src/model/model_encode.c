@@ -1,11 +1,11 @@
 #include "model/model_encode.h"
 
 #include "base/json/json_values.h"
-#include "base/spec_name.h"
 #include "swarm/node_names.h"
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -250,7 +250,7 @@ data_json(const p2p_training *t)
     char spec[P2P_TEXT_MAX + 2];
 
     if (t->data == NULL || p2p_swarm_size(t->swarm) < 2 ||
-        !p2pi_spec_has_name(p2p_swarm_get(t->swarm, "shard"), "own") ||
+        !(p2p_swarm_spec(t->swarm, "shard")->traits & P2P_SPEC_OWN_TABLES) ||
         strncmp(t->data, "sample:", strlen("sample:")) == 0)
         return json_text(t->data);
     colon = strrchr(t->data, ':');

@@ -8,6 +8,7 @@
 #include "data/table/column_verdict.h"
 #include "problem/problems.h"
 
+#include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/table.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,10 +48,8 @@ is_given(const chooser *self, const char *key)
 static int
 adds_scale(const chooser *self)
 {
-    const char *problem = self->choice.problem_spec.s;
-
-    return !is_given(self, "scale") && strstr(problem, "intercept=no") == NULL &&
-           strstr(problem, "intercept=0") == NULL && strstr(problem, "intercept=false") == NULL;
+    return !is_given(self, "scale") &&
+           !(p2p_spec_traits("problem", self->choice.problem_spec.s) & P2P_SPEC_NO_INTERCEPT);
 }
 
 static void

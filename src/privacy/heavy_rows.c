@@ -4,33 +4,22 @@
 #include "data/table/auxiliary_columns.h"
 
 #include <math.h>
-#include <string.h>
-
-typedef enum { NO_LINK, LOG_LINK, LOGIT_LINK } link_function;
 
 typedef struct {
     const p2pi_scan *scan;
-    link_function link;
+    p2pi_link_function link;
     int counts[P2PI_AUXILIARIES]; /* 1: this kind of number is a factor of w */
     size_t seen;
     double top;          /* logarithm of the largest w */
     double sum, squares; /* in units of the largest w, because exp(offset) may overflow */
 } balance;
 
-static link_function
-link_of(const char *problem)
-{
-    if (strcmp(problem, "poisson") == 0 || strcmp(problem, "cox") == 0)
-        return LOG_LINK;
-    return strcmp(problem, "logistic") == 0 ? LOGIT_LINK : NO_LINK;
-}
-
 static double
 log_factor(const balance *self, size_t kind, double value)
 {
     if (kind != P2PI_OFFSETS)
         return log(value);
-    return self->link == LOG_LINK ? value : -fabs(value) - 2 * log1p(exp(-fabs(value)));
+    return self->link == P2PI_LOG_LINK ? value : -fabs(value) - 2 * log1p(exp(-fabs(value)));
 }
 
 static p2p_status
@@ -58,10 +47,10 @@ add_row(void *user, const p2pi_record *row)
 }
 
 p2p_status
-p2pi_heavy_rows_find(p2pi_title *out, p2pi_scan *scan, const char *problem, p2pi_level_limit limit)
+p2pi_heavy_rows_find(p2pi_title *out, p2pi_scan *scan, p2pi_link_function link, p2pi_level_limit limit)
 {
     const p2pi_roles *roles = &scan->table.roles;
-    balance self = { .scan = scan, .link = link_of(problem), .top = -INFINITY };
+    balance self = { .scan = scan, .link = link, .top = -INFINITY };
     size_t blamed = P2PI_NO_COLUMN;
     p2p_status st;
 
@@ -69,7 +58,7 @@ p2pi_heavy_rows_find(p2pi_title *out, p2pi_scan *scan, const char *problem, p2pi
     for (size_t option = 0; roles->has_auxiliary && option < P2PI_AUXILIARY_OPTIONS; option++) {
         const size_t kind = p2pi_auxiliary_kind(option), column = roles->auxiliary[option];
 
-        if (column == P2PI_NO_COLUMN || kind == P2PI_TIMES || (kind == P2PI_OFFSETS && self.link == NO_LINK))
+        if (column == P2PI_NO_COLUMN || kind == P2PI_TIMES || (kind == P2PI_OFFSETS && link <= P2PI_IDENTITY_LINK))
             continue;
         self.counts[kind] = 1;
         blamed = p2pi_level_limit_covers(limit, scan, column) ? column : blamed;

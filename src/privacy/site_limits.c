@@ -134,8 +134,7 @@ static p2p_status
 check_weights(const p2pi_site_limits *self, const p2pi_problem_vt *problem, p2pi_scan *scan)
 {
     p2pi_title column;
-    const p2p_status st =
-        p2pi_heavy_rows_find(&column, scan, problem != NULL ? problem->entry.name : "", self->level);
+    const p2p_status st = p2pi_heavy_rows_find(&column, scan, problem->link, self->level);
 
     if (st != P2P_OK || column.s[0] == '\0')
         return st;
@@ -149,7 +148,7 @@ p2p_status
 p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, const p2pi_shard_rule *rule,
                        p2pi_scan *scan, p2pi_breach *breach)
 {
-    const p2pi_problem_vt *problem = p2pi_problem_named(swarm->values.problem.s);
+    const p2pi_problem_vt *problem = p2pi_problem_row(&swarm->values.problem);
     p2p_status st;
 
     *breach = (p2pi_breach){ { P2P_OK, "" }, "" };

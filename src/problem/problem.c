@@ -5,6 +5,7 @@
 #include "base/option_value.h"
 #include "base/sized.h"
 #include "base/spec.h"
+#include "base/spec_reader.h"
 #include "data/table/auxiliary_columns.h"
 
 #include <p2popt/unstable/node_details.h>
@@ -37,6 +38,19 @@ p2pi_problem_named(const char *spec)
 
     p2pi_spec_split(p2pi_span_of(spec), &name, &options);
     return p2pi_spec_find("problem", name, p2pi_problem_entry, &index) == P2P_OK ? members[index] : NULL;
+}
+
+p2p_status
+p2pi_problem_spec(const char *text, p2p_spec *out)
+{
+    size_t i;
+    const p2p_status st = p2pi_spec_read("problem", p2pi_problem_entry, text, out, &i);
+
+    if (st == P2P_OK)
+        out->traits = (members[i]->auxiliaries >> P2PI_TIMES & 1 ? P2P_SPEC_STRATIFIED : 0) |
+                      (members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_AVERAGES : 0) |
+                      (strstr(out->s, "intercept=0") != NULL ? P2P_SPEC_NO_INTERCEPT : 0);
+    return st;
 }
 
 /* ---- making */

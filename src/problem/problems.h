@@ -9,14 +9,23 @@
 #include "problem/regression.h"
 
 #include <p2popt/problem.h>
+#include <p2popt/unstable/spec_traits.h>
 
 enum {
-    P2PI_PROBLEM_DATA = 1,   /* needs a data set; the others draw their own */
-    P2PI_PROBLEM_VALUES = 2, /* takes a data set if there is one, as values instead of samples */
-    P2PI_PROBLEM_APART = 4,  /* start is the node's own, for methods that average it; the others begin at 0 */
-    P2PI_PROBLEM_WHOLE = 8,  /* depends on the rows of the whole set: not for nodes with data of their own */
-    P2PI_PROBLEM_EVENTS = 16 /* its labels are two classes, although it is no classifier */
+    P2PI_PROBLEM_DATA = 1,       /* needs a data set; the others draw their own */
+    P2PI_PROBLEM_VALUES = 2,     /* takes a data set if there is one, as values instead of samples */
+    P2PI_PROBLEM_APART = 4,      /* start is the node's own, for methods that average it; the others begin at 0 */
+    P2PI_PROBLEM_WHOLE = 8,      /* depends on the rows of the whole set: not for nodes with data of their own */
+    P2PI_PROBLEM_EVENTS = 16,    /* its labels are two classes, although it is no classifier */
+    P2PI_PROBLEM_SMOOTH = 32,    /* f is convex, and its Hessian is continuous and bounded */
+    P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
+    P2PI_PROBLEM_FLAT = 128,     /* f has no penalty that could make it strongly convex */
+    P2PI_PROBLEM_FIT = 256,      /* Newton's method fits it from sums over the sites */
+    P2PI_PROBLEM_L1 = 512        /* its penalty has the norm |x|_1 */
 };
+
+/** The link function of a regression. It decides how much weight an offset gives to its row. */
+typedef enum { P2PI_NO_LINK, P2PI_IDENTITY_LINK, P2PI_LOG_LINK, P2PI_LOGIT_LINK } p2pi_link_function;
 
 /**
  * A built-in problem, once per entry of problems.def.
@@ -27,9 +36,10 @@ enum {
 typedef struct {
     p2p_entry entry;
     unsigned traits;
-    unsigned auxiliaries; /* a bit for each kind of number that it takes from the rows (data/records.h) */
-    size_t state_size;    /* of the instance's own part; starts with the parameter struct (entry.param_size) */
-    const void *model;    /* whatever the members of one file share: a row of their table */
+    unsigned auxiliaries;    /* a bit for each kind of number that it takes from the rows (data/records.h) */
+    p2pi_link_function link; /* each problem that takes offsets has one */
+    size_t state_size;       /* of the instance's own part; starts with the parameter struct (entry.param_size) */
+    const void *model;       /* whatever the members of one file share: a row of their table */
     /** Parameters are parsed, data is set: check both, set layers (p2pi_problem_layer), fill the own part. */
     p2p_status (*open)(p2p_problem *self);
     /** f_i over the m samples idx (NULL: all m), its gradient; regularisers once. g is overwritten. */
@@ -114,6 +124,16 @@ p2p_status p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, si
 
 /** Replace the weight of a built-in problem by another positive number. */
 void p2pi_problem_reweigh(p2p_problem *self, double weight);
+
+/** As p2p_spec_parse. */
+p2p_status p2pi_problem_spec(const char *text, p2p_spec *out);
+
+/** The table of a parsed problem. */
+static inline const p2pi_problem_vt *
+p2pi_problem_row(const p2p_spec *spec)
+{
+    return (const p2pi_problem_vt *)spec->row;
+}
 
 /** The table of the problem that a spec names, or NULL. */
 const p2pi_problem_vt *p2pi_problem_named(const char *spec);

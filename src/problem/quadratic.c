@@ -108,6 +108,7 @@ const p2pi_problem_vt p2pi_problem_quadratic = {
     .entry = { "quadratic", "1/2 (x - c)'D(x - c), D and c drawn for each node",
                "Nesterov, Introductory lectures on convex optimization, 2004", quadratic_options,
                offsetof(quadratic, diagonal) },
+    .traits = P2PI_PROBLEM_SMOOTH,
     .state_size = sizeof(quadratic),
     .open = quadratic_open,
     .value = quadratic_value,

@@ -276,7 +276,7 @@ static const p2p_option rvfl_options[] = {
 const p2pi_problem_vt p2pi_problem_rvfl = {
     .entry = { "rvfl", "linear readout of a fixed random network", "arXiv:2106.09831", rvfl_options,
                sizeof(rvfl_param) },
-    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE | P2PI_PROBLEM_APART,
+    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE | P2PI_PROBLEM_APART | P2PI_PROBLEM_SMOOTH,
     .state_size = sizeof(rvfl),
     .open = rvfl_open,
     .describe = rvfl_describe,

@@ -28,7 +28,7 @@ swarm_fits(const p2pi_engine_config *c)
 {
     const unsigned other = P2P_PROBLEM_ZERO | (c->table->traits & P2P_METHOD_GAMES ? 0 : P2P_PROBLEM_GAME);
 
-    if (c->aggregator != NULL && strcmp(c->aggregator, "mean") != 0)
+    if (c->aggregator != NULL)
         return 0;
     return (c->table->traits & P2P_METHOD_CONSENSUS) ||
            (c->smoothness > 0 && !(p2p_problem_flags(c->problem) & other));
@@ -60,7 +60,7 @@ speed_is_predictable(const p2pi_engine_config *c, const p2p_method_options *o)
 {
     const unsigned traits = c->table->traits;
     const int exact = (traits & P2P_METHOD_SEARCH) || ((traits & P2P_METHOD_EXACT) && !(traits & P2P_METHOD_GAMES));
-    const int noisy = c->batch.size > 0 || (c->channel != NULL && strcmp(c->channel, "none") != 0);
+    const int noisy = c->batch.size > 0 || c->channel != NULL;
     const int constant = o->slowing == 0 && o->schedule.kind == 0 && o->schedule.warmup == 0;
 
     return exact && !noisy && constant && optimiser_fits(&c->table->entry, o);

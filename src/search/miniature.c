@@ -1,5 +1,6 @@
 #include "search/miniature.h"
 
+#include "compress/compressor_traits.h"
 #include "engine/engine.h"
 
 #include <p2popt/unstable/topology_details.h>
@@ -72,7 +73,7 @@ measure_compressors(p2pi_miniature *self)
         st = delay_of(self, c, &delay);
         self->delay = fmax(self->delay, delay);
         self->lag = fmax(self->lag, lag_of(self, p2p_compressor_constants_of(c), delay));
-        self->compresses |= strcmp(p2p_compressor_spec(c), "identity") != 0;
+        self->compresses |= !(p2pi_compressor_traits(c) & P2PI_IDENTITY);
     }
     return st;
 }

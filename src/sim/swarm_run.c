@@ -200,22 +200,19 @@ run_threads(const p2p_node_config *config, p2pi_problem_of *problem_of, volatile
 /* ---- either */
 
 static p2p_status
-parse_transport(const char *spec, const char **name, p2p_sim_links *links)
+parse_transport(const char *text, p2p_spec *spec, p2p_sim_links *links)
 {
-    p2pi_span given, options;
-    const p2p_entry *entry;
-    size_t index;
-    p2p_status st;
+    p2pi_span name, options;
+    p2p_status st = p2pi_transport_spec(text, spec);
 
-    p2pi_spec_split(p2pi_span_of(spec), &given, &options);
-    if ((st = p2pi_spec_find("transport", given, p2pi_transport_entry, &index)) != P2P_OK)
+    if (st == P2P_OK && (spec->traits & P2P_SPEC_PROCESSES))
+        return p2p_fail(P2P_ENOTSUP, "transport \"%s\": is between processes; within one, use sim or inproc",
+                        spec->s);
+    if (st != P2P_OK || !(spec->traits & P2P_SPEC_SIMULATED))
         return st;
-    entry = p2pi_transport_entry(index);
-    *name = entry->name;
-    if (strcmp(*name, "sim") != 0 && strcmp(*name, "inproc") != 0)
-        return p2p_fail(P2P_ENOTSUP, "transport \"%s\": is between processes; within one, use sim or inproc", *name);
-    st = p2pi_spec_parse("transport", entry, options, entry->param_size > 0 ? links : (void *)&index);
-    return st == P2P_OK ? p2pi_idle_options_check("transport", entry, links) : st;
+    p2pi_spec_split(p2pi_span_of(text), &name, &options);
+    st = p2pi_spec_parse("transport", spec->row, options, links);
+    return st == P2P_OK ? p2pi_idle_options_check("transport", spec->row, links) : st;
 }
 
 static p2p_status
@@ -262,16 +259,16 @@ p2p_swarm_run(const p2p_node_config *given, const char *transport, const p2p_sim
 {
     p2p_node_config config;
     p2p_sim_links parsed;
-    const char *name;
+    p2p_spec spec;
     p2p_status st;
 
     if (transport == NULL)
         return p2pi_fail_null(__func__);
     if ((st = p2pi_config_take(&config, given)) != P2P_OK || (st = refuse_members_of_one_node(&config)) != P2P_OK ||
-        (st = parse_transport(transport, &name, &parsed)) != P2P_OK ||
+        (st = parse_transport(transport, &spec, &parsed)) != P2P_OK ||
         (links != NULL && (st = take_links(&parsed, links)) != P2P_OK))
         return st;
-    if (strcmp(name, "sim") == 0)
+    if (spec.traits & P2P_SPEC_SIMULATED)
         return run_sim(&config, &parsed, problem_of, stop);
     return run_threads(&config, problem_of, stop);
 }

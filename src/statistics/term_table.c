@@ -7,6 +7,7 @@
 #include "statistics/term_numbers.h"
 
 #include <math.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <string.h>
 
 static const p2pi_named_number fit_numbers[] = {
@@ -62,7 +63,7 @@ reason_for_no_fit(const p2p_training *t)
     if (t->tolerated > 0)
         return "a robust aggregator does not find the maximum of the likelihood, and its estimates can be far from "
                "it";
-    if (t->swarm != NULL && strcmp(p2p_swarm_get(t->swarm, "method"), "newton") != 0)
+    if (t->swarm != NULL && strcmp(p2p_swarm_spec(t->swarm, "method")->row->name, "newton") != 0)
         return "a node has the summed Hessian only with the method newton";
     return "the fit has not converged, so these numbers are not its estimates";
 }

@@ -3,10 +3,13 @@
 #include "aggregate/aggregator_family.h"
 #include "attack/attack.h"
 #include "base/fail.h"
+#include "base/host.h"
 #include "base/option_value.h"
 #include "base/spec.h"
+#include "base/spec_reader.h"
 #include "collective/channel.h"
 #include "compress/compressor_table.h"
+#include "data/partition.h"
 #include "method/automatic.h"
 #include "method/method_family.h"
 #include "problem/problems.h"
@@ -17,23 +20,35 @@
 #include <stdlib.h>
 #include <string.h>
 
-typedef const p2p_entry *entry_at(size_t i);
-typedef p2p_status canonical(const char *spec, char *text, size_t cap);
+static p2p_status
+method_spec(const char *text, p2p_spec *out)
+{
+    return p2pi_spec_read("method", p2pi_method_entry, text, out, &(size_t){ 0 });
+}
 
+static p2p_status
+compressor_spec(const char *text, p2p_spec *out)
+{
+    return strcmp(text, P2P_COMPRESSOR_AUTO) == 0 ? p2pi_spec_fill(out, text, NULL, 0)
+                                                  : p2pi_compressor_parse(text, out);
+}
+
+/* The shard rules are last, because p2popt list does not show them. */
 static const struct {
     const char *name;
-    entry_at *at;
-    canonical *canonical; /* of families whose specs join several members; NULL: name:key=value,... */
-} families[P2P_FAMILY_COUNT] = {
-    [P2P_FAMILY_METHOD] = { "method", p2pi_method_entry, NULL },
-    [P2P_FAMILY_COMPRESSOR] = { "compressor", p2pi_compressor_entry, p2pi_compressor_canonical },
-    [P2P_FAMILY_TOPOLOGY] = { "topology", p2pi_topology_entry, NULL },
-    [P2P_FAMILY_MIXING] = { "mixing", p2pi_mixing_entry, NULL },
-    [P2P_FAMILY_PROBLEM] = { "problem", p2pi_problem_entry, NULL },
-    [P2P_FAMILY_AGGREGATOR] = { "aggregator", p2pi_aggregator_entry, p2pi_aggregator_canonical },
-    [P2P_FAMILY_TRANSPORT] = { "transport", p2pi_transport_entry, NULL },
+    const p2p_entry *(*at)(size_t i);
+    p2p_status (*parse)(const char *text, p2p_spec *out);
+} families[] = {
+    [P2P_FAMILY_METHOD] = { "method", p2pi_method_entry, method_spec },
+    [P2P_FAMILY_COMPRESSOR] = { "compressor", p2pi_compressor_entry, compressor_spec },
+    [P2P_FAMILY_TOPOLOGY] = { "topology", p2pi_topology_entry, p2pi_topology_spec },
+    [P2P_FAMILY_MIXING] = { "mixing", p2pi_mixing_entry, p2pi_mixing_spec },
+    [P2P_FAMILY_PROBLEM] = { "problem", p2pi_problem_entry, p2pi_problem_spec },
+    [P2P_FAMILY_AGGREGATOR] = { "aggregator", p2pi_aggregator_entry, p2pi_aggregator_parse },
+    [P2P_FAMILY_TRANSPORT] = { "transport", p2pi_transport_entry, p2pi_transport_spec },
     [P2P_FAMILY_ATTACK] = { "attack", p2pi_attack_entry, NULL },
-    [P2P_FAMILY_CHANNEL] = { "channel", p2pi_channel_entry, NULL },
+    [P2P_FAMILY_CHANNEL] = { "channel", p2pi_channel_entry, p2pi_channel_spec },
+    [P2P_FAMILY_COUNT] = { "shard", NULL, p2pi_partition_spec },
 };
 
 const char *
@@ -67,21 +82,23 @@ p2p_family_recommended(p2p_family family, size_t index)
     return NULL;
 }
 
-/* Parse a spec. The caller frees *param, also after an error. */
-static p2p_status
-parse(p2p_family family, const char *spec, const p2p_entry **entry, void **param)
+p2p_status
+p2p_spec_parse(const char *family, const char *text, p2p_spec *out)
 {
-    p2pi_span name, options;
-    size_t index;
-    p2p_status st;
+    if (family == NULL || text == NULL || out == NULL)
+        return p2pi_fail_null(__func__);
+    for (size_t i = 0; i < sizeof families / sizeof *families; i++)
+        if (strcmp(families[i].name, family) == 0 && families[i].parse != NULL)
+            return families[i].parse(text, out);
+    return p2p_fail(P2P_EINVAL, "%s: \"%.80s\": expected a family of specs, such as method", __func__, family);
+}
 
-    p2pi_spec_split(p2pi_span_of(spec), &name, &options);
-    if ((st = p2pi_spec_find(families[family].name, name, families[family].at, &index)) != P2P_OK)
-        return st;
-    *entry = families[family].at(index);
-    if ((*param = malloc((*entry)->param_size + 1)) == NULL)
-        return p2pi_fail_memory("spec", (*entry)->param_size);
-    return p2pi_spec_parse(families[family].name, *entry, options, *param);
+unsigned
+p2p_spec_traits(const char *family, const char *text)
+{
+    p2p_spec spec;
+
+    return p2p_spec_parse(family, text, &spec) == P2P_OK ? spec.traits : 0;
 }
 
 p2p_status
@@ -95,64 +112,25 @@ p2pi_catalogue_method(const char *spec, const p2p_method **table)
     return st;
 }
 
-static p2p_status
-format(p2p_family family, const char *spec, char *text, size_t cap)
+p2p_status
+p2pi_usual_compressor(const p2p_spec *method, p2p_text *out)
 {
-    const p2p_entry *entry = NULL;
-    void *param = NULL;
+    const char *usual = p2pi_method_row(method)->compressor;
+    const p2p_option *up = p2pi_option_find(method->row->options, p2pi_span_of("up"));
+    p2pi_span name, options;
+    char *param;
     p2p_status st;
 
-    if (families[family].canonical != NULL)
-        return families[family].canonical(spec, text, cap);
-    if ((st = parse(family, spec, &entry, &param)) == P2P_OK)
-        p2pi_spec_format(entry, param, text, cap);
-    free(param);
-    return st;
-}
-
-p2p_status
-p2pi_catalogue_check(p2p_family family, const char *spec)
-{
-    char text[P2PI_SPEC_MAX];
-
-    return format(family, spec, text, sizeof text);
-}
-
-p2p_status
-p2pi_catalogue_canonical(p2p_family family, const char *spec, char *text, size_t cap)
-{
-    const p2p_status st = format(family, spec, text, cap);
-
-    if (st == P2P_OK && strlen(text) + 1 >= cap)
-        return p2p_fail(P2P_ENOSPC, "%s \"%.80s\": longer than %zu characters", families[family].name, spec, cap - 2);
-    return st;
-}
-
-p2p_status
-p2pi_usual_compressor(const char *method, p2p_text *out)
-{
-    const p2p_method *table;
-    const p2p_entry *entry = NULL;
-    const p2p_option *up;
-    void *param = NULL;
-    p2p_status st = parse(P2P_FAMILY_METHOD, method, &entry, &param);
-
-    if (st == P2P_OK && (up = p2pi_option_find(entry->options, p2pi_span_of("up"))) != NULL) {
-        memcpy(out, (char *)param + up->offset, sizeof *out);
+    snprintf(out->s, sizeof out->s, "%s", usual != NULL ? usual : "");
+    if (up == NULL)
+        return P2P_OK;
+    if ((param = malloc(method->row->param_size)) == NULL)
+        return p2pi_fail_memory("spec", method->row->param_size);
+    p2pi_spec_split(p2pi_span_of(method->s), &name, &options);
+    if ((st = p2pi_spec_parse("method", method->row, options, param)) == P2P_OK) {
+        memcpy(out, param + up->offset, sizeof *out);
         p2pi_unwrap(out);
-    } else if (st == P2P_OK && (st = p2pi_catalogue_method(method, &table)) == P2P_OK)
-        snprintf(out->s, sizeof out->s, "%s", table->compressor != NULL ? table->compressor : "");
+    }
     free(param);
     return st;
-}
-
-int
-p2pi_compresses_by_itself(const char *method, const char *compressor)
-{
-    const p2p_method *table;
-    p2p_text usual;
-
-    return p2pi_catalogue_method(method, &table) == P2P_OK && table->compressor != NULL &&
-           strcmp(table->compressor, P2P_COMPRESSOR_AUTO) == 0 && p2pi_usual_compressor(method, &usual) == P2P_OK &&
-           strcmp(usual.s, compressor) == 0;
 }

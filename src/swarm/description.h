@@ -3,16 +3,18 @@
 #define P2PI_DESCRIPTION_H
 
 #include <p2popt/swarm.h>
+#include <p2popt/unstable/spec_traits.h>
 
 #include "swarm/layout.h"
 
-/** The values of p2p_swarm_options(). */
+/** The values of p2p_swarm_options(). The specs are first. */
 typedef struct {
-    p2p_text name, topology, mixing, method, compressor, granularity, layer, aggregator, channel, problem, data,
-        shard, rows, previous;
+    p2p_spec topology, mixing, method, compressor, aggregator, channel, problem, shard;
+    p2p_text name, granularity, layer, data, rows, previous;
     int64_t part, threads, batch, shuffle, search, dtype, state, seed, rounds, security, zstd, report_every,
         digest_every, min_nodes, tolerate;
     double every, tolerance, round_timeout, round_timeout_most, connect_timeout, return_timeout;
+    int compresses_by_itself; /* the options of the method already select this compressor */
 } p2pi_description;
 
 /** The values of the key security. */
@@ -30,10 +32,11 @@ typedef struct {
 
 struct p2p_swarm {
     p2pi_description values;
-    char text[P2PI_KEYS_MAX][P2P_TEXT_MAX]; /* value of each key, as p2p_swarm_get returns it */
-    unsigned line[P2PI_KEYS_MAX];           /* line of each key in the file; 0: none */
-    unsigned char given[P2PI_KEYS_MAX];     /* 0: the key has its default, which may follow from other keys */
-    char *path;                             /* of the file; NULL: none */
+    char text[P2PI_KEYS_MAX]
+             [P2P_TEXT_MAX];            /* value of each key, as p2p_swarm_get returns it. A spec is as it was set */
+    unsigned line[P2PI_KEYS_MAX];       /* line of each key in the file; 0: none */
+    unsigned char given[P2PI_KEYS_MAX]; /* 0: the key has its default, which may follow from other keys */
+    char *path;                         /* of the file; NULL: none */
     p2pi_member *members;
     size_t count, capacity;
     int is_launched;     /* a launcher has started the nodes, so they connect without a proxy */

@@ -3,9 +3,10 @@
 #include "base/fail.h"
 #include "base/text.h"
 #include "base/units_text.h"
-#include "swarm/catalogue.h"
+#include "compress/compressor_traits.h"
 
 #include <fnmatch.h>
+#include <p2popt/method.h>
 #include <p2popt/unstable/listing.h>
 #include <p2popt/unstable/suggestion.h>
 #include <p2popt/unstable/units.h>
@@ -71,7 +72,7 @@ p2pi_layer_overrides_check(const char *value)
                 P2P_EINVAL,
                 "description \"swarm\": layer \"%.80s\": expected LAYER=SPEC;.., such as W1=topk:k=1%%;b*=identity",
                 value);
-        if ((st = p2pi_catalogue_check(P2P_FAMILY_COMPRESSOR, spec)) != P2P_OK)
+        if ((st = p2pi_compressor_parse(spec, &(p2p_spec){ 0 })) != P2P_OK)
             return st;
     }
     return P2P_OK;
@@ -118,7 +119,8 @@ p2p_status
 p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, char text[P2PI_SPEC_MAX])
 {
     const char *by = v->granularity.s;
-    const char *c = strcmp(v->compressor.s, P2P_COMPRESSOR_AUTO) == 0 ? "identity" : v->compressor.s;
+    const int compresses = (v->compressor.traits & P2P_SPEC_COMPRESSES) != 0;
+    const char *c = compresses ? v->compressor.s : "identity";
     const double entries = bucket_bytes(by) / (double)p2p_dtype_size((p2p_dtype)v->dtype);
     const p2p_layer *layers;
     size_t count;
@@ -136,9 +138,9 @@ p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, 
         if ((st = check_patterns(v->layer.s, layers, count)) != P2P_OK)
             return st;
         p2pi_text_append(text, P2PI_SPEC_MAX, "layers(%s,others=(%s))", c, v->layer.s);
-    } else if (p2pi_compresses_by_itself(v->method.s, v->compressor.s))
+    } else if (v->compresses_by_itself)
         p2pi_text_append(text, P2PI_SPEC_MAX, P2P_COMPRESSOR_AUTO);
-    else if (count < 2 || strcmp(by, "model") == 0 || strcmp(c, "identity") == 0)
+    else if (count < 2 || strcmp(by, "model") == 0 || !compresses)
         p2pi_text_append(text, P2PI_SPEC_MAX, "%s", c);
     else if (entries > 0)
         p2pi_text_append(text, P2PI_SPEC_MAX, "layers(%s,fuse=%.0f)", c, entries);
@@ -156,9 +158,9 @@ p2pi_granularity_idle(const p2pi_description *v, const p2p_problem *problem)
     p2p_problem_layers(problem, &count, &layers);
     if (strcmp(v->granularity.s, "model") == 0 || v->layer.s[0] != '\0')
         return NULL;
-    if (strcmp(v->compressor.s, "identity") == 0)
+    if (v->compressor.row != NULL && !(v->compressor.traits & P2P_SPEC_COMPRESSES))
         return "the compressor is identity";
-    if (p2pi_compresses_by_itself(v->method.s, v->compressor.s))
+    if (v->compresses_by_itself)
         return bucket_bytes(v->granularity.s) > 0 ? "the method compresses in its own way" : NULL;
     return count < 2 ? "the problem has only one layer" : NULL;
 }

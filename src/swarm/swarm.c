@@ -115,6 +115,36 @@ static const p2p_option keys[] = {
 
 static const p2p_entry description_entry = { "swarm", NULL, NULL, keys, sizeof(p2pi_description) };
 
+/* Returns the member that holds the parsed value of a key, or NULL if the key has no spec. */
+static const p2p_spec *
+spec_of(const p2pi_description *v, const p2p_option *key)
+{
+    const int is_spec = key != NULL && key->offset < offsetof(p2pi_description, name);
+
+    return is_spec ? (const void *)((const char *)v + key->offset) : NULL;
+}
+
+/* A spec is parsed when it is set, so that the error can name the line. Its files are read later. */
+static p2p_status
+store(p2p_swarm *self, size_t i, const char *value)
+{
+    const int is_spec = spec_of(&self->values, &keys[i]) != NULL;
+    p2p_option key = keys[i];
+    p2p_spec spec;
+    p2p_status st = is_spec ? p2p_spec_parse(key.key, value, &spec) : P2P_OK;
+
+    if (strcmp(key.key, "tolerance") == 0)
+        key.value = "auto"; /* the parser accepts this word only as a default */
+    if (st != P2P_OK ||
+        (st = p2pi_option_set("description", "swarm", &key, p2pi_span_of(value), &self->values)) != P2P_OK)
+        return st;
+    p2pi_option_format(&keys[i], &self->values, self->text[i], sizeof self->text[i]);
+    if (is_spec)
+        memcpy((char *)&self->values + key.offset, &spec, sizeof spec);
+    self->line[i] = 0;
+    return P2P_OK;
+}
+
 const p2p_option *
 p2p_swarm_options(void)
 {
@@ -132,12 +162,11 @@ p2p_swarm_new(p2p_swarm **out)
     *out = NULL;
     if ((self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("swarm", sizeof *self);
-    if ((st = p2pi_spec_parse("description", &description_entry, p2pi_span_of(""), &self->values)) != P2P_OK) {
-        p2p_swarm_destroy(&self);
-        return st;
-    }
     for (size_t i = 0; keys[i].key != NULL; i++)
-        p2pi_option_format(&keys[i], &self->values, self->text[i], sizeof self->text[i]);
+        if ((st = store(self, i, keys[i].value)) != P2P_OK) {
+            p2p_swarm_destroy(&self);
+            return st;
+        }
     *out = self;
     return P2P_OK;
 }
@@ -193,17 +222,11 @@ check_previous(const char *value)
     return p2p_fail(P2P_EINVAL, "description \"swarm\": previous=%.80s: expected NODES:HASH", value);
 }
 
-/* A spec is checked when it is set, so that the error can name the line. Topologies and mixing rules are
- * checked when they are built: their specs name files. */
 static p2p_status
 check_value(const p2p_option *key, const char *value)
 {
     if (!p2pi_text_is_printable(value)) /* it could forge lines of a log, or control a terminal */
         return p2p_fail(P2P_EINVAL, "description \"swarm\": %s: expected printable characters", key->key);
-    if (strcmp(key->key, "method") == 0)
-        return p2pi_catalogue_check(P2P_FAMILY_METHOD, value);
-    if (strcmp(key->key, "compressor") == 0)
-        return strcmp(value, P2P_COMPRESSOR_AUTO) == 0 ? P2P_OK : p2pi_catalogue_check(P2P_FAMILY_COMPRESSOR, value);
     if (strcmp(key->key, "granularity") == 0)
         return p2pi_granularity_check(value);
     if (strcmp(key->key, "rows") == 0)
@@ -212,27 +235,6 @@ check_value(const p2p_option *key, const char *value)
         return check_previous(value);
     if (strcmp(key->key, "layer") == 0)
         return p2pi_layer_overrides_check(value);
-    if (strcmp(key->key, "aggregator") == 0)
-        return p2pi_catalogue_check(P2P_FAMILY_AGGREGATOR, value);
-    if (strcmp(key->key, "channel") == 0)
-        return p2pi_catalogue_check(P2P_FAMILY_CHANNEL, value);
-    if (strcmp(key->key, "problem") == 0)
-        return p2pi_catalogue_check(P2P_FAMILY_PROBLEM, value);
-    return P2P_OK;
-}
-
-static p2p_status
-store(p2p_swarm *self, size_t i, const char *value)
-{
-    p2p_option key = keys[i];
-    p2p_status st;
-
-    if (strcmp(key.key, "tolerance") == 0)
-        key.value = "auto"; /* the parser accepts this word only as a default */
-    if ((st = p2pi_option_set("description", "swarm", &key, p2pi_span_of(value), &self->values)) != P2P_OK)
-        return st;
-    p2pi_option_format(&keys[i], &self->values, self->text[i], sizeof self->text[i]);
-    self->line[i] = 0;
     return P2P_OK;
 }
 
@@ -261,22 +263,37 @@ usual_method(const p2pi_description *v, int complete)
     return v->every > 0 ? (p2p_text){ "local-sgd" } : (p2p_text){ "" };
 }
 
+/* usual: the compressor of the method. The method reports a wrong one, if the swarm has another. */
+static p2p_status
+compare_compressors(p2pi_description *v, const char *usual)
+{
+    const char *own = p2pi_method_row(&v->method)->compressor;
+    p2p_spec parsed;
+    p2p_status st = P2P_OK;
+
+    v->compresses_by_itself = own != NULL && strcmp(own, P2P_COMPRESSOR_AUTO) == 0 &&
+                              (st = p2p_spec_parse("compressor", usual, &parsed)) == P2P_OK &&
+                              strcmp(parsed.s, v->compressor.s) == 0;
+    return st == P2P_ENOMEM ? st : P2P_OK;
+}
+
 /* The keys tolerate and every change other defaults. The default compressor follows from the method. */
 static p2p_status
 follow_defaults(p2p_swarm *self)
 {
-    const p2pi_description *v = &self->values;
+    p2pi_description *v = &self->values;
     const int tolerates = v->tolerate > 0;
     p2p_status st = follow(self, "topology", tolerates || v->every > 0 ? "complete" : "");
     const int complete = self->layout != NULL ? p2pi_graph_is_complete(self->layout->topology)
-                                              : strcmp(v->topology.s, "complete") == 0;
+                                              : (v->topology.traits & P2P_SPEC_COMPLETE) != 0;
     p2p_text usual;
 
     if (st != P2P_OK || (st = follow(self, "method", usual_method(v, complete).s)) != P2P_OK ||
         (st = follow(self, "aggregator", tolerates ? p2pi_tolerant_aggregator(v).s : "")) != P2P_OK ||
-        (st = p2pi_usual_compressor(v->method.s, &usual)) != P2P_OK)
+        (st = p2pi_usual_compressor(&v->method, &usual)) != P2P_OK ||
+        (st = follow(self, "compressor", usual.s)) != P2P_OK)
         return st;
-    return follow(self, "compressor", usual.s);
+    return compare_compressors(v, usual.s);
 }
 
 /* By default, a run has at least a hundred reports. */
@@ -320,7 +337,7 @@ p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
     if ((st = fixed(self)) != P2P_OK || (st = check_value(option, value)) != P2P_OK ||
         (st = store(self, (size_t)(option - keys), value)) != P2P_OK)
         return st;
-    self->given[option - keys] = strcmp(key, "compressor") != 0 || strcmp(value, P2P_COMPRESSOR_AUTO) != 0;
+    self->given[option - keys] = strcmp(key, "compressor") != 0 || self->values.compressor.row != NULL;
     if (strcmp(key, "rounds") == 0)
         return follow_rounds(self);
     return follow_defaults(self);
@@ -363,6 +380,12 @@ p2p_swarm_get(const p2p_swarm *self, const char *key)
     const p2p_option *option = self != NULL && key != NULL ? find(key) : NULL;
 
     return option ? self->text[option - keys] : NULL;
+}
+
+const p2p_spec *
+p2p_swarm_spec(const p2p_swarm *self, const char *key)
+{
+    return self != NULL && key != NULL ? spec_of(&self->values, find(key)) : NULL;
 }
 
 int
@@ -565,7 +588,7 @@ check_min_nodes(const p2p_swarm *self)
                               : "two halves must not begin two runs");
     if (f > 0 && diameter > 1 && (diameter > 2 || p2p_topology_edges(self->layout->topology) >= nodes))
         return p2p_fail(P2P_EINVAL, "min-nodes %zu with aggregator %s: expected topology complete or star", given,
-                        self->values.aggregator.s);
+                        p2p_swarm_get(self, "aggregator"));
     return P2P_OK;
 }
 

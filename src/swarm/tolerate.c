@@ -25,11 +25,9 @@ p2p_text
 p2pi_tolerant_aggregator(const p2pi_description *values)
 {
     p2p_text spec = { "" };
-    p2pi_span name, options;
 
-    p2pi_spec_split(p2pi_span_of(values->method.s), &name, &options);
     p2pi_text_append(spec.s, sizeof spec.s, "%s:f=%lld",
-                     p2pi_span_is(name, p2pi_tolerant_method(1).s) ? "cgc" : "trimmed-mean",
+                     strcmp(values->method.row->name, p2pi_tolerant_method(1).s) == 0 ? "cgc" : "trimmed-mean",
                      (long long)values->tolerate);
     return spec;
 }

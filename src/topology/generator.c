@@ -23,3 +23,11 @@ p2pi_topology_parse(const char *family, const p2p_entry *entry, int bare, p2pi_s
     p2pi_text_append(whole, sizeof whole, "%s=%.*s", entry->options[0].key, (int)options.len, options.at);
     return p2pi_spec_parse(family, entry, p2pi_span_of(whole), param);
 }
+
+void
+p2pi_topology_format(const p2p_entry *entry, int bare, const void *param, char *text, size_t cap)
+{
+    p2pi_spec_format(entry, param, text, cap);
+    if (bare && !p2pi_option_is_usual(entry->options, param))
+        memmove(strchr(text, ':') + 1, strchr(text, '=') + 1, strlen(strchr(text, '=')));
+}

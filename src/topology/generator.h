@@ -7,6 +7,7 @@
 #include "topology/edges.h"
 
 #include <p2popt/option.h>
+#include <p2popt/unstable/spec_traits.h>
 
 enum {
     P2PI_TRANSITIVE = 1, /* every node sees the same graph: one search finds the diameter */
@@ -26,7 +27,7 @@ typedef struct {
 /** A generator. `param` is the parsed parameter struct. */
 typedef struct {
     p2p_entry entry;
-    unsigned traits;
+    unsigned traits, spec_traits; /* the second ones are those of a p2p_spec */
     /** Fill an empty list with the graph. Options that contradict the number of nodes are P2P_EINVAL. */
     p2p_status (*build)(const p2pi_graph_request *r, p2pi_edges *out);
     /** Smallest nonzero and largest eigenvalue of the Laplacian of at least two nodes; NULL: not known. */
@@ -40,6 +41,13 @@ typedef struct {
  * option: "file:a/b.edges" means "file:path=a/b.edges".
  */
 p2p_status p2pi_topology_parse(const char *family, const p2p_entry *entry, int bare, p2pi_span options, void *param);
+
+/** Write the canonical text of parsed options. With `bare`, the first option has no key. */
+void p2pi_topology_format(const p2p_entry *entry, int bare, const void *param, char *text, size_t cap);
+
+/** As p2p_spec_parse. */
+p2p_status p2pi_topology_spec(const char *text, p2p_spec *out);
+p2p_status p2pi_mixing_spec(const char *text, p2p_spec *out);
 
 /** Entry i of topologies.def, or NULL past the last. */
 const p2p_entry *p2pi_topology_entry(size_t i);

@@ -10,12 +10,13 @@ struct p2pi_schedule;
 
 struct p2p_topology {
     size_t nodes, edges;
-    size_t *start;    /* row i is start[i] .. start[i + 1): nodes + 1 */
-    uint32_t *peers;  /* 2 * edges, ascending in each row */
-    double *weights;  /* 2 * edges, w_ij = w_ji exactly */
-    double *self;     /* nodes, w_ii */
-    int weighted;     /* the source came with weights */
-    int transitive;   /* every node sees the same graph (vertex-transitive) */
+    size_t *start;        /* row i is start[i] .. start[i + 1): nodes + 1 */
+    uint32_t *peers;      /* 2 * edges, ascending in each row */
+    double *weights;      /* 2 * edges, w_ij = w_ji exactly */
+    double *self;         /* nodes, w_ii */
+    int weighted;         /* the source came with weights */
+    int transitive;       /* every node sees the same graph (vertex-transitive) */
+    unsigned spec_traits; /* of its generator */
     double low, high; /* of the Laplacian, as in p2pi_topology_spectrum with unit weights; 0: not known beforehand */
     char **names;     /* nodes, each NULL or a text; or NULL */
     size_t diameter;

@@ -1,4 +1,5 @@
 /* Mixing matrices: rules that set the weight of every edge; the rest of each row goes on the diagonal. */
+#include "base/spec_reader.h"
 #include "topology/generator.h"
 #include "topology/graph.h"
 
@@ -7,7 +8,6 @@
 #include "base/text.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 typedef struct {
     double stay;
@@ -200,27 +200,55 @@ p2pi_mixing_entry(size_t i)
     return i < sizeof rules / sizeof *rules ? &rules[i].entry : NULL;
 }
 
+static p2p_status
+parse(const char *spec, size_t *index, mixing_param *param)
+{
+    p2pi_span name, options;
+    p2p_status st;
+
+    p2pi_spec_split(p2pi_span_of(spec ? spec : "auto"), &name, &options);
+    if ((st = p2pi_spec_find("mixing", name, p2pi_mixing_entry, index)) != P2P_OK)
+        return st;
+    return p2pi_topology_parse("mixing", &rules[*index].entry, rules[*index].apply == from_file, options, param);
+}
+
+p2p_status
+p2pi_mixing_spec(const char *text, p2p_spec *out)
+{
+    char canonical[P2PI_SPEC_MAX];
+    mixing_param param;
+    size_t i;
+    const p2p_status st = parse(text, &i, &param);
+
+    if (st != P2P_OK)
+        return st;
+    p2pi_topology_format(&rules[i].entry, rules[i].apply == from_file, &param, canonical, sizeof canonical);
+    return p2pi_spec_fill(out, canonical, &rules[i].entry,
+                          (i > 0 ? P2P_SPEC_SETS_WEIGHTS : 0) | (rules[i].apply == from_file ? P2P_SPEC_FILE : 0));
+}
+
+/* p2pi_topology_mix reports a wrong spec. */
 p2pi_wanted_weights
 p2pi_mixing_wants(const char *spec)
 {
-    if (spec == NULL || strcmp(spec, "auto") == 0)
-        return P2PI_MIXING_WEIGHTS;
-    return strcmp(spec, "file") == 0 ? P2PI_ANY_WEIGHTS : P2PI_NO_WEIGHTS;
+    mixing_param param;
+    size_t index;
+
+    if (parse(spec, &index, &param) != P2P_OK)
+        return P2PI_NO_WEIGHTS;
+    if (rules[index].apply == from_file && param.path.s[0] == '\0')
+        return P2PI_ANY_WEIGHTS;
+    return index == 0 ? P2PI_MIXING_WEIGHTS : P2PI_NO_WEIGHTS;
 }
 
 p2p_status
 p2pi_topology_mix(p2p_topology *self, const char *spec)
 {
     mixing_param param;
-    p2pi_span name, options;
     size_t index;
-    p2p_status st;
+    p2p_status st = parse(spec, &index, &param);
 
-    p2pi_spec_split(p2pi_span_of(spec ? spec : "auto"), &name, &options);
-    if ((st = p2pi_spec_find("mixing", name, p2pi_mixing_entry, &index)) != P2P_OK ||
-        (st = p2pi_topology_parse("mixing", &rules[index].entry, rules[index].apply == from_file, options, &param)) !=
-            P2P_OK ||
-        (st = rules[index].apply(&param, self)) != P2P_OK)
+    if (st != P2P_OK || (st = rules[index].apply(&param, self)) != P2P_OK)
         return st;
     if (index == 0 && !self->weighted)
         index = 1;

@@ -85,6 +85,7 @@ const p2pi_generator p2pi_topology_star = {
 const p2pi_generator p2pi_topology_complete = {
     .entry = { .name = "complete", .help = "every node is the neighbour of every other", .source = "folklore" },
     .traits = P2PI_TRANSITIVE,
+    .spec_traits = P2P_SPEC_COMPLETE,
     .build = build_complete,
 };
 

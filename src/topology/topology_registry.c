@@ -1,4 +1,5 @@
 /* The list of topologies, and how a spec becomes one. */
+#include "base/spec_reader.h"
 #include "topology/files/graph_files.h"
 #include "topology/generator.h"
 #include "topology/graph.h"
@@ -10,7 +11,6 @@
 #include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define P2P_TOPOLOGY(name) extern const p2pi_generator p2pi_topology_##name;
 #include "topology/topologies.def"
@@ -65,7 +65,7 @@ draw_edges(const p2pi_generator *g, const void *param, size_t nodes, uint64_t se
 static p2p_status
 check_mixing(const p2p_topology *self, const char *mixing)
 {
-    if (self->schedule == NULL || mixing == NULL || strcmp(mixing, "auto") == 0)
+    if (self->schedule == NULL || p2pi_mixing_wants(mixing) == P2PI_MIXING_WEIGHTS)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL,
                     "topology \"%s\": the weights of its edges follow from the round: mixing \"%.80s\" "
@@ -83,6 +83,7 @@ finish(p2p_topology *self, const char *spec, const char *mixing, const p2pi_gene
     p2pi_text_append(self->spec, sizeof self->spec, "%s", spec);
     for (char *c = self->spec; *c != '\0'; c++)
         *c = (unsigned char)*c < ' ' ? '?' : *c;
+    self->spec_traits = g != NULL ? g->spec_traits : 0;
     self->transitive = g != NULL && (g->traits & P2PI_TRANSITIVE);
     if (g != NULL && g->laplacian != NULL && self->nodes > 1)
         g->laplacian(self->nodes, &self->low, &self->high);
@@ -117,43 +118,50 @@ make(p2p_topology **out, p2pi_edges *edges, const char *spec, const char *mixing
     return st;
 }
 
-/* "file:path=a.edges" as users write it: "file:a.edges". */
-static void
-drop_first_key(const p2p_entry *entry, char *spec)
+/* The caller frees *param, also after an error. */
+static p2p_status
+parse(const char *spec, const p2pi_generator **g, void **param, char canonical[P2PI_SPEC_MAX])
 {
-    const char *key = entry->options[0].key;
-    char *options = strchr(spec, ':');
-    size_t len = strlen(key);
+    p2pi_span name, options;
+    size_t index;
+    p2p_status st;
 
-    if (options != NULL && strncmp(options + 1, key, len) == 0 && options[1 + len] == '=')
-        memmove(options + 1, options + len + 2, strlen(options + len + 2) + 1);
+    *param = NULL;
+    p2pi_spec_split(p2pi_span_of(spec), &name, &options);
+    if ((st = p2pi_spec_find("topology", name, p2pi_topology_entry, &index)) != P2P_OK)
+        return st;
+    *g = generators[index];
+    if ((*param = malloc((*g)->entry.param_size + 1)) == NULL)
+        return p2pi_fail_memory("topology", (*g)->entry.param_size);
+    if ((st = p2pi_topology_parse("topology", &(*g)->entry, (*g)->traits & P2PI_BARE, options, *param)) == P2P_OK)
+        p2pi_topology_format(&(*g)->entry, (*g)->traits & P2PI_BARE, *param, canonical, P2PI_SPEC_MAX);
+    return st;
+}
+
+p2p_status
+p2pi_topology_spec(const char *text, p2p_spec *out)
+{
+    const p2pi_generator *g = NULL;
+    char canonical[P2PI_SPEC_MAX];
+    void *param;
+    const p2p_status st = parse(text, &g, &param, canonical);
+
+    free(param);
+    return st == P2P_OK ? p2pi_spec_fill(out, canonical, &g->entry, g->spec_traits) : st;
 }
 
 p2p_status
 p2p_topology_new(p2p_topology **out, const char *spec, const char *mixing, size_t nodes, uint64_t seed)
 {
-    p2pi_span name, options;
-    const p2pi_generator *g;
+    const p2pi_generator *g = NULL;
     p2pi_edges edges = { .wanted = p2pi_mixing_wants(mixing) };
-    char canonical[512];
+    char canonical[P2PI_SPEC_MAX];
     void *param;
-    size_t index;
-    p2p_status st;
+    p2p_status st = parse(spec, &g, &param, canonical);
 
     *out = NULL;
-    p2pi_spec_split(p2pi_span_of(spec), &name, &options);
-    if ((st = p2pi_spec_find("topology", name, p2pi_topology_entry, &index)) != P2P_OK)
-        return st;
-    g = generators[index];
-    if ((param = malloc(g->entry.param_size + 1)) == NULL)
-        return p2pi_fail_memory("topology", g->entry.param_size);
-    if ((st = p2pi_topology_parse("topology", &g->entry, g->traits & P2PI_BARE, options, param)) == P2P_OK &&
-        (st = draw_edges(g, param, nodes, seed, &edges)) == P2P_OK) {
-        p2pi_spec_format(&g->entry, param, canonical, sizeof canonical);
-        if (g->traits & P2PI_BARE)
-            drop_first_key(&g->entry, canonical);
+    if (st == P2P_OK && (st = draw_edges(g, param, nodes, seed, &edges)) == P2P_OK)
         st = make(out, &edges, canonical, mixing, g, param, seed);
-    }
     p2pi_edges_clear(&edges);
     free(param);
     return st;

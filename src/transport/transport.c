@@ -1,5 +1,7 @@
 #include "transport/transport.h"
 
+#include "base/spec_reader.h"
+
 #include <p2popt/node.h>
 
 static const p2p_option sim_options[] = {
@@ -24,15 +26,32 @@ static const p2p_option sim_options[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
 
-static const p2p_entry table[] = {
-    { "tcp", "ZeroMQ over TCP, encrypted and authenticated by CURVE", "libzmq", NULL, 0 },
-    { "ipc", "ZeroMQ over local sockets, between processes of one machine", "libzmq", NULL, 0 },
-    { "inproc", "ZeroMQ within one process, one thread per node", "libzmq", NULL, 0 },
-    { "sim", "one thread runs all nodes on a virtual clock", "discrete events", sim_options, sizeof(p2p_sim_links) },
+static const struct {
+    p2p_entry entry;
+    unsigned traits;
+} table[] = {
+    { { "tcp", "ZeroMQ over TCP, encrypted and authenticated by CURVE", "libzmq", NULL, 0 },
+      P2P_SPEC_PROCESSES | P2P_SPEC_PORTS },
+    { { "ipc", "ZeroMQ over local sockets, between processes of one machine", "libzmq", NULL, 0 },
+      P2P_SPEC_PROCESSES },
+    { { "inproc", "ZeroMQ within one process, one thread per node", "libzmq", NULL, 0 }, 0 },
+    { { "sim", "one thread runs all nodes on a virtual clock", "discrete events", sim_options,
+        sizeof(p2p_sim_links) },
+      P2P_SPEC_SIMULATED },
 };
 
 const p2p_entry *
 p2pi_transport_entry(size_t i)
 {
-    return i < sizeof table / sizeof *table ? &table[i] : NULL;
+    return i < sizeof table / sizeof *table ? &table[i].entry : NULL;
+}
+
+p2p_status
+p2pi_transport_spec(const char *text, p2p_spec *out)
+{
+    size_t index;
+    const p2p_status st = p2pi_spec_read("transport", p2pi_transport_entry, text, out, &index);
+
+    out->traits = st == P2P_OK ? table[index].traits : 0;
+    return st;
 }

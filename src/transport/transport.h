@@ -8,6 +8,7 @@
 #define P2PI_TRANSPORT_H
 
 #include <p2popt/option.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -67,5 +68,7 @@ struct p2pi_link {
 
 /** Entry i of the list of transports; NULL past the last. */
 const p2p_entry *p2pi_transport_entry(size_t i);
+/** As p2p_spec_parse. */
+p2p_status p2pi_transport_spec(const char *text, p2p_spec *out);
 
 #endif

@@ -44,9 +44,9 @@ is_method(const char *name)
 static int
 is_compressor(const char *spec)
 {
-    char canonical[128];
+    p2p_spec parsed;
 
-    return p2pi_compressor_canonical(spec, canonical, sizeof canonical) == P2P_OK;
+    return p2pi_compressor_parse(spec, &parsed) == P2P_OK;
 }
 
 static void

@@ -108,6 +108,8 @@ check "nor can an offset" heavy_row 'glucose = 1000 + j' offset poisson
 other_offsets() {
     tables 'glucose = 20 + j' && describe 3 --data csv:label=ill,offset=glucose:mine.csv &&
         refuses 1 'column "glucose" gives most of the weight' && sent_no_sums &&
+        describe 3 --data csv:label=ill,offset=glucose:mine.csv --problem logistic-nc &&
+        dry_run_refuses 'column "glucose" gives most of the weight' &&
         describe 3 --data csv:label=treated,skip=ill,offset=glucose:mine.csv --problem ridge && alone --dry-run
 }
 check "an offset is a weight in logistic regression, but not in a linear model" other_offsets

@@ -30,7 +30,7 @@ static int
 lacks_seed(const compare_option *o)
 {
     return o->name != NULL && strcmp(o->name, "shard") == 0 && strstr(o->value, "seed=") == NULL &&
-           (strncmp(o->value, "shuffled", 8) == 0 || strncmp(o->value, "dirichlet", 9) == 0);
+           (p2p_spec_traits("shard", o->value) & P2P_SPEC_DRAWS);
 }
 
 static void

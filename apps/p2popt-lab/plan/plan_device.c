@@ -80,7 +80,7 @@ device_times(const plan_device *self, step_compressor *c)
     if (i < self->count) {
         c->encode = self->encode[i];
         c->decode = self->decode[i];
-    } else if (strcmp(c->name, "identity") != 0)
+    } else if (p2p_spec_traits("compressor", c->name) & P2P_SPEC_COMPRESSES)
         return p2p_fail(P2P_EINVAL, "%s has no line for %s", self->path, c->name);
     return P2P_OK;
 }

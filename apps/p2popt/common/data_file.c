@@ -55,14 +55,6 @@ data_file_report_classes(const p2p_data *data, const char *path, const p2p_probl
         terminal_line(stderr, "%s: notice: %s", command_program, p2p_problem_notice(problem));
 }
 
-/* Returns 1 if the user has switched the intercept off. */
-static int
-lacks_intercept(const char *spec)
-{
-    return strstr(spec, "intercept=no") != NULL || strstr(spec, "intercept=0") != NULL ||
-           strstr(spec, "intercept=false") != NULL;
-}
-
 /* Labels that were centred and then rounded still count as centred. */
 static int
 labels_are_centred(const p2p_data *data)
@@ -76,10 +68,11 @@ labels_are_centred(const p2p_data *data)
 void
 data_file_advise(const p2p_data *data, const char *path, const char *problem)
 {
-    const int needs_intercept = lacks_intercept(problem) && !labels_are_centred(data);
+    const unsigned traits = p2p_spec_traits("problem", problem);
+    const int needs_intercept = (traits & P2P_SPEC_NO_INTERCEPT) && !labels_are_centred(data);
 
     progress_clear();
-    if (p2p_data_unequal(data)[0] != '\0' && strncmp(problem, "consensus", 9) != 0)
+    if (p2p_data_unequal(data)[0] != '\0' && !(traits & P2P_SPEC_AVERAGES))
         fprintf(stderr, "p2popt: %s: %s%s\n", path, p2p_data_unequal(data),
                 needs_intercept ? ". With scale, the problem needs intercept=yes: the mean of the labels is not 0"
                                 : "");
@@ -115,7 +108,7 @@ data_file_prepare(p2p_swarm *swarm, size_t *nodes)
         return P2P_OK;
     if ((st = p2p_data_buffer(p2p_swarm_get(swarm, "data"), &copy, &fd)) == P2P_OK && fd >= 0)
         st = p2p_swarm_set(swarm, "data", copy.s);
-    if (st != P2P_OK || *nodes > 0 || strncmp(p2p_swarm_get(swarm, "shard"), "column:", 7) != 0)
+    if (st != P2P_OK || *nodes > 0 || !(p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_BY_COLUMN))
         return st;
     if ((st = data_file_read(&data, p2p_swarm_get(swarm, "data"), p2p_swarm_get(swarm, "shard"))) == P2P_OK)
         *nodes = p2p_data_sites(data);

@@ -5,7 +5,6 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 p2p_status
 local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, const unsigned char *is_byzantine)
@@ -16,7 +15,7 @@ local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, c
     p2p_status st;
 
     *out = NULL;
-    if (*path == '\0' && strcmp(rule, "contiguous") != 0)
+    if (*path == '\0' && (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_NEEDS_DATA))
         return p2p_fail(P2P_EINVAL, "--shard %s: needs --data", rule);
     if (*path != '\0' && (st = data_file_read(&whole, path, rule)) != P2P_OK)
         return st;

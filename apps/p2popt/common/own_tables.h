@@ -2,16 +2,13 @@
 #ifndef OWN_TABLES_H
 #define OWN_TABLES_H
 
-#include <p2popt/swarm.h>
-#include <string.h>
+#include <p2popt/unstable/spec_traits.h>
 
 /** Returns 1 if the key shard is "own", with or without options. */
 static inline int
 has_own_tables(const p2p_swarm *swarm)
 {
-    const char *shard = p2p_swarm_get(swarm, "shard");
-
-    return strcmp(shard, "own") == 0 || strncmp(shard, "own:", 4) == 0;
+    return (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_OWN_TABLES) != 0;
 }
 
 #endif

@@ -107,14 +107,14 @@ decides_nodes(const p2p_swarm *swarm)
     const int has_size = swarm_part_topology(swarm, 0, &topology) == P2P_OK;
 
     p2p_topology_destroy(&topology);
-    return has_size || strncmp(p2p_swarm_get(swarm, "shard"), "column:", 7) == 0;
+    return has_size || (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_BY_COLUMN);
 }
 
 /* Each node of a Cox model is a stratum. */
 static size_t
 usual_nodes(const p2p_table_choice *choice)
 {
-    if (strncmp(choice->problem_spec.s, "cox", 3) == 0)
+    if (p2p_spec_traits("problem", choice->problem_spec.s) & P2P_SPEC_STRATIFIED)
         return 1;
     return choice->rows < NODES ? choice->rows : NODES;
 }

@@ -193,7 +193,7 @@ swarm_arguments_check(const command *self, const p2p_swarm *swarm)
     const char *granularity = p2p_swarm_get(swarm, "granularity");
 
     if (swarm_arguments_given("granularity") && strcmp(granularity, "model") != 0 &&
-        swarm_arguments_given("compressor") && strcmp(p2p_swarm_get(swarm, "compressor"), "identity") == 0)
+        swarm_arguments_given("compressor") && !(p2p_swarm_spec(swarm, "compressor")->traits & P2P_SPEC_COMPRESSES))
         exit(command_usage_error(
             self, "granularity=%s does nothing with compressor=identity: expected another compressor", granularity));
 }

@@ -25,7 +25,7 @@ swarm_part_count(const p2p_swarm *swarm, size_t *nodes)
     p2p_status st;
 
     /* The user may never have named this topology, which is the default. */
-    if (*nodes == 0 && strcmp(p2p_swarm_get(swarm, "topology"), "ring") == 0)
+    if (*nodes == 0 && strcmp(p2p_swarm_spec(swarm, "topology")->row->name, "ring") == 0)
         return p2p_fail(P2P_EINVAL, "--nodes is missing: expected the number of nodes, as in --nodes 4");
     if ((st = swarm_part_topology(swarm, *nodes, &topology)) != P2P_OK)
         return st;

@@ -175,7 +175,7 @@ take_data(node_launch *self)
     else if (has_file_per_rank(self))
         st = p2p_swarm_set(self->swarm, "data", self->own_data.s);
     if (st == P2P_OK && has_file_per_rank(self) && !swarm_arguments_given("shard") &&
-        strcmp(p2p_swarm_get(self->swarm, "shard"), "contiguous") == 0)
+        !(p2p_swarm_spec(self->swarm, "shard")->traits & P2P_SPEC_NEEDS_DATA))
         st = p2p_swarm_set(self->swarm, "shard", "own");
     if (st != P2P_OK)
         exit(command_failure(&self->command, st));
@@ -248,7 +248,10 @@ warn_of_replaced(const node_launch *self, const p2p_swarm *given)
 {
     for (const char *const *key = swarm_arguments_all_given(NULL); *key != NULL; key++) {
         const char *own = p2p_swarm_get(given, *key), *taken = p2p_swarm_get(self->swarm, *key);
+        const p2p_spec *spec = p2p_swarm_spec(given, *key);
 
+        if (spec != NULL && strcmp(spec->s, p2p_swarm_spec(self->swarm, *key)->s) == 0)
+            continue;
         if (strcmp(*key, "data") != 0 &&
             (strncmp(own, taken, strlen(own)) != 0 || strchr(":,", taken[strlen(own)]) == NULL))
             fprintf(stderr, "p2popt node: warning: rank %zu has --%s %s, but takes %s from rank 0\n",

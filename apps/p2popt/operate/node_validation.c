@@ -28,7 +28,7 @@ node_validation_open(node_validation *self, p2p_swarm *swarm)
 
     if (has_own_tables(swarm))
         return P2P_OK; /* the node holds these rows out itself, after the sites have agreed on the columns */
-    if (strstr(p2p_swarm_get(swarm, "shard"), "validation") == NULL || *p2p_swarm_get(swarm, "data") == '\0')
+    if (!(p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_HOLDS_OUT) || *p2p_swarm_get(swarm, "data") == '\0')
         return P2P_OK;
     if ((st = data_file_prepare(swarm, &nodes)) != P2P_OK || (st = read_rows(&self->rows, swarm)) != P2P_OK ||
         self->rows == NULL)

@@ -80,7 +80,7 @@ add_node(local_swarm *self, size_t rank, const char *transport)
     char endpoint[PATH_SIZE];
     p2p_status st = P2P_OK;
 
-    if (strcmp(transport, "tcp") == 0)
+    if (p2p_spec_traits("transport", transport) & P2P_SPEC_PORTS)
         st = listen_tcp(&c->listen_fd, endpoint, sizeof endpoint);
     else
         snprintf(endpoint, sizeof endpoint, "ipc://%s/%zu", self->folder.path, rank);

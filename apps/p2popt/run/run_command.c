@@ -289,8 +289,9 @@ shared_problem(void *user, size_t rank, p2p_problem **out)
 static int
 shares_problems(const local_run *run)
 {
-    return strncmp(run->request.transport, "sim", 3) == 0 && run->request.byzantine == NULL &&
-           p2p_objective_shard(run->objective, 0) == NULL && strcmp(p2p_swarm_get(run->swarm, "dtype"), "f64") == 0;
+    return (p2p_spec_traits("transport", run->request.transport) & P2P_SPEC_SIMULATED) &&
+           run->request.byzantine == NULL && p2p_objective_shard(run->objective, 0) == NULL &&
+           strcmp(p2p_swarm_get(run->swarm, "dtype"), "f64") == 0;
 }
 
 static p2p_status

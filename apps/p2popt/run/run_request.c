@@ -62,7 +62,7 @@ const command_option run_options[] = {
 int
 run_has_processes(const run_request *self)
 {
-    return strcmp(self->transport, "tcp") == 0 || strcmp(self->transport, "ipc") == 0;
+    return (p2p_spec_traits("transport", self->transport) & P2P_SPEC_PROCESSES) != 0;
 }
 
 static const char *
@@ -82,7 +82,7 @@ check_profile(const run_request *self, const p2p_swarm *swarm)
 {
     const char *compressor = p2p_swarm_get(swarm, "compressor");
 
-    if (self->profile != NULL && strcmp(compressor, "identity") != 0)
+    if (self->profile != NULL && (p2p_swarm_spec(swarm, "compressor")->traits & P2P_SPEC_COMPRESSES))
         exit(command_usage_error(
             self->command,
             "--profile %s: compressor \"%s\": expected identity, because p2popt-lab plan times the compressors",

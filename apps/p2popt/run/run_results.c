@@ -131,7 +131,7 @@ measure_name(p2p_gap_kind which)
 static int
 is_simulated(const run_outcome *o)
 {
-    return strncmp(o->transport, "sim", 3) == 0;
+    return (p2p_spec_traits("transport", o->transport) & P2P_SPEC_SIMULATED) != 0;
 }
 
 /* This run's rounds a second while they lasted: the start of the processes is not in it. A simulation's clock is not the user's. */

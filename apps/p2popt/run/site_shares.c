@@ -59,14 +59,14 @@ print_table(const site_shares *self, FILE *out)
     if (self->count > ROWS_MOST)
         fprintf(out, "the other %zu sites have kept more of their weight; --json lists all\n",
                 self->count - ROWS_MOST);
-    if (strstr(self->aggregator, "cgc") != NULL)
+    if (strcmp(p2p_swarm_spec(self->swarm, "aggregator")->row->name, "cgc") == 0)
         fputs("cgc always clips the f longest vectors, even if all sites are honest\n", out);
 }
 
 void
 site_shares_print(const site_shares *self, FILE *out)
 {
-    const int robust = strcmp(self->aggregator, "mean") != 0;
+    const int robust = (p2p_swarm_spec(self->swarm, "aggregator")->traits & P2P_SPEC_ROBUST) != 0;
 
     if (robust || self->attack != NULL)
         print_heading(self, out);

@@ -59,9 +59,7 @@ spectral_gap(p2p_swarm *swarm)
 static int
 method_is(const slow_run *run, const char *name)
 {
-    const char *spec = p2p_swarm_get(run->swarm, "method");
-
-    return strcspn(spec, ":") == strlen(name) && strncmp(spec, name, strlen(name)) == 0;
+    return strcmp(p2p_swarm_spec(run->swarm, "method")->row->name, name) == 0;
 }
 
 static int
@@ -78,8 +76,9 @@ suits_acold(const slow_run *run)
     const p2p_topology *topology;
 
     return !(p2p_problem_flags(run->parts[0]) & unsuited) && !has_minibatches(run) &&
-           strcmp(p2p_swarm_get(run->swarm, "channel"), "none") == 0 && p2p_swarm_tolerated(run->swarm) == 0 &&
-           p2p_swarm_topology(run->swarm, &topology) == P2P_OK && p2p_topology_traits(topology) == 0;
+           !(p2p_swarm_spec(run->swarm, "channel")->traits & P2P_SPEC_NOISY) &&
+           p2p_swarm_tolerated(run->swarm) == 0 && p2p_swarm_topology(run->swarm, &topology) == P2P_OK &&
+           p2p_topology_traits(topology) == 0;
 }
 
 static int
@@ -102,15 +101,13 @@ is_inexact(const slow_run *run)
                                                     "liec-sgd", "cafe", "cafe-s", NULL };
 
     return method_is_among(run, always) || (method_is_among(run, with_compression) &&
-                                            strcmp(p2p_swarm_get(run->swarm, "compressor"), "identity") != 0);
+                                            (p2p_swarm_spec(run->swarm, "compressor")->traits & P2P_SPEC_COMPRESSES));
 }
 
 /* Returns 0 if the run has no error floor. */
 static int
 explain_floor(const slow_run *run, FILE *out)
 {
-    const char *method = p2p_swarm_get(run->swarm, "method");
-
     if (p2p_swarm_tolerated(run->swarm) > 0)
         terminal_line(out,
                       "not exact: a robust aggregator has an error floor, which grows with the differences of the "
@@ -119,9 +116,8 @@ explain_floor(const slow_run *run, FILE *out)
         terminal_line(
             out, "slow: the noise of minibatches limits the accuracy. Try --batch 0, or a step size that decays");
     else if (is_inexact(run))
-        terminal_line(out,
-                      "slow: the method %.*s is not exact, so more rounds help only above its error floor. Try %s",
-                      (int)strcspn(method, ":"), method,
+        terminal_line(out, "slow: the method %s is not exact, so more rounds help only above its error floor. Try %s",
+                      p2p_swarm_spec(run->swarm, "method")->row->name,
                       suits_acold(run) ? "--method acold, which is exact" : "a smaller step size");
     else
         return 0;
@@ -147,7 +143,7 @@ explain_condition(const slow_run *run, double condition, FILE *out)
 static void
 explain_graph(const slow_run *run, double gap, FILE *out)
 {
-    const int own_weights = strncmp(p2p_swarm_get(run->swarm, "mixing"), "file", 4) == 0;
+    const int own_weights = (p2p_swarm_spec(run->swarm, "mixing")->traits & P2P_SPEC_FILE) != 0;
 
     terminal_line(
         out,

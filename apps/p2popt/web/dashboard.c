@@ -85,7 +85,9 @@ take_subject(dashboard *self, const dashboard_subject *subject)
     if ((st = p2p_swarm_topology(subject->swarm, &topology)) != P2P_OK)
         return st;
     self->about = describe(subject, topology);
-    self->view = swarm_view_new(topology, subject->transport != NULL && strncmp(subject->transport, "sim", 3) == 0);
+    self->view =
+        swarm_view_new(topology, subject->transport != NULL &&
+                                     (p2p_spec_traits("transport", subject->transport) & P2P_SPEC_SIMULATED));
     self->shares =
         share_view_new(topology, subject->attack, strcmp(subject->command, "node") == 0 ? subject->rank : SIZE_MAX);
     if (self->about == NULL || self->view == NULL || self->shares == NULL)

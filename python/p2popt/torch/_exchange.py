@@ -51,7 +51,7 @@ def describe(swarm: Swarm) -> Swarm:
     if float(swarm["every"]) > 0:
         raise NotSupported(f"every {swarm['every']} s: DataParallel has no local steps: use p2popt.torch.Optimizer")
     for key, allowed in ("method", "sgd"), ("topology", "complete"):
-        if chosen[key] != allowed:
+        if chosen._canonical(key) != allowed:
             raise NotSupported(
                 f"{key} {swarm[key]}: DataParallel averages the gradients of all nodes: leave out this key, "
                 "or use p2popt.torch.Optimizer for local steps and gossip"

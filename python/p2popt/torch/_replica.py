@@ -37,7 +37,7 @@ def _size_of_step(optimizer: torch.optim.Optimizer) -> float:
 
 
 def adapt(swarm: Swarm, vector: Vector) -> Swarm:
-    if len(swarm) == 2 and swarm["topology"] in ("ring", "path"):
+    if len(swarm) == 2 and swarm._canonical("topology") in ("ring", "path"):
         swarm = swarm.replace(topology="complete")  # the same graph, but neither node depends on the other
     # A node that joins gets the whole model from each neighbour. No sign of life arrives during this transfer.
     transfer = min(len(swarm), 8) * vector.x.nbytes // _SLOW_LINK

@@ -1,11 +1,16 @@
 #include "collective/reduce/masked_route.h"
 
-#include <string.h>
+#include "compress/compressor_traits.h"
 
 static p2p_status
 masked_fits(p2pi_comm *comm, const p2p_collective_config *config)
 {
-    if (config->route == P2P_ALL_REDUCE && strcmp(config->compressor, "identity") == 0 && config->others == NULL &&
+    unsigned traits;
+    const p2p_status st = p2pi_compressor_traits_of(config->compressor, &traits);
+
+    if (st != P2P_OK)
+        return st;
+    if (config->route == P2P_ALL_REDUCE && (traits & P2PI_IDENTITY) && config->others == NULL &&
         config->basis == NULL && !(config->flags & (P2P_SILENT | P2P_OPTIONAL)))
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,

@@ -5,6 +5,7 @@
 #include "collective/filtering.h"
 #include "collective/reduce/all_reduce.h"
 #include "compress/collective.h"
+#include "compress/compressor_traits.h"
 #include "compress/kernels/compress_kernels.h"
 
 #include <stdio.h>
@@ -13,10 +14,15 @@
 static p2p_status
 summed_fits(p2pi_comm *comm, const p2p_collective_config *config)
 {
+    unsigned traits;
+    const p2p_status st = p2pi_compressor_traits_of(config->compressor, &traits);
+
+    if (st != P2P_OK)
+        return st;
     p2pi_group_find_ring(&comm->group);
     if (comm->group.graph == P2PI_ANY_GRAPH)
         return p2p_fail(P2P_ENOTSUP, "an all-reduce needs topology ring, star or complete, the same in every round");
-    if (strstr(config->compressor, "layers(") != NULL)
+    if (traits & P2PI_HAS_LAYERWISE)
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\": its all-reduce has one compressor for all layers, and takes them one by one "
                         "with layers=yes: leave out layer, granularity and layers(..)",
@@ -26,28 +32,16 @@ summed_fits(p2pi_comm *comm, const p2p_collective_config *config)
     return P2P_OK;
 }
 
-/* A low-rank compressor needs the number of rows of its matrix. */
-static int
-takes_rows(const char *spec)
-{
-    static const char *const names[] = { "powersgd", "powersgd+", "acpsgd", "greedylore" };
-    int takes = 0;
-
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        takes |= p2pi_span_is((p2pi_span){ spec, strcspn(spec, ":") }, names[i]);
-    return takes && strstr(spec, "rows=") == NULL;
-}
-
 static p2p_status
-open_layer(p2p_collective *c, const char *spec, size_t stream, const p2p_layer *layer)
+open_layer(p2p_collective *c, const char *spec, unsigned traits, size_t stream, const p2p_layer *layer)
 {
     char text[P2PI_SPEC_MAX];
     p2pi_transfer *t;
     p2p_status st;
 
     snprintf(text, sizeof text, "%s%crows=%zu", spec, strchr(spec, ':') ? ',' : ':', layer->rows);
-    if ((st = p2pi_all_reduce_open(c->comm, takes_rows(spec) ? text : spec, stream, layer->rows * layer->cols, &t)) !=
-        P2P_OK)
+    if ((st = p2pi_all_reduce_open(c->comm, traits & P2PI_NEEDS_ROWS ? text : spec, stream, layer->rows * layer->cols,
+                                   &t)) != P2P_OK)
         return st;
     if (c->transfers == NULL)
         c->transfers = t;
@@ -63,15 +57,15 @@ summed_open(p2p_collective *c, const p2p_collective_config *config)
     const p2p_layer whole = { "x", c->shape.dim, 1, 0, 0 }, *layer = &whole;
     p2pi_comm *comm = c->comm;
     size_t layers = 1;
-    p2p_status st = P2P_OK;
+    unsigned traits;
+    p2p_status st = p2pi_compressor_traits_of(config->compressor, &traits);
 
     if (comm->channel != NULL && config->power != NULL)
         p2pi_channel_split(comm->channel, *config->power);
-    if ((c->flags & P2P_BY_LAYERS) && config->dim == 0 &&
-        (strcmp(config->compressor, "identity") != 0 || comm->channel != NULL))
+    if ((c->flags & P2P_BY_LAYERS) && config->dim == 0 && (!(traits & P2PI_IDENTITY) || comm->channel != NULL))
         p2p_problem_layers(comm->problem, &layers, &layer);
     for (size_t l = 0; l < layers && st == P2P_OK; l++)
-        st = open_layer(c, config->compressor, (config->stream > 0 ? config->stream - 1 : 0) + l, &layer[l]);
+        st = open_layer(c, config->compressor, traits, (config->stream > 0 ? config->stream - 1 : 0) + l, &layer[l]);
     if (st != P2P_OK || (st = p2pi_comm_vector(comm, c->shape.dim, &c->sent)) != P2P_OK ||
         (st = p2pi_comm_vector(comm, c->shape.dim, &c->result)) != P2P_OK)
         return st;

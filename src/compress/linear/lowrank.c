@@ -207,4 +207,5 @@ const p2pi_compressor_vt p2pi_compressor_greedylore = {
     .scheme = &p2pi_low_rank_scheme,
     .open = greedylore_open,
     .work = sizeof(greedy),
+    .traits = P2PI_NEEDS_ROWS,
 };

@@ -176,6 +176,7 @@ const p2pi_compressor_vt p2pi_compressor_powersgd = {
     .scheme = &p2pi_low_rank_scheme,
     .open = powersgd_open,
     .work = sizeof(p2pi_low_rank),
+    .traits = P2PI_NEEDS_ROWS,
 };
 
 const p2pi_compressor_vt p2pi_compressor_powersgd_plus = {
@@ -185,6 +186,7 @@ const p2pi_compressor_vt p2pi_compressor_powersgd_plus = {
     .scheme = &p2pi_low_rank_scheme,
     .open = powersgd_open,
     .work = sizeof(p2pi_low_rank),
+    .traits = P2PI_NEEDS_ROWS,
 };
 
 const p2pi_compressor_vt p2pi_compressor_acpsgd = {
@@ -194,4 +196,5 @@ const p2pi_compressor_vt p2pi_compressor_acpsgd = {
     .scheme = &p2pi_low_rank_scheme,
     .open = acpsgd_open,
     .work = sizeof(p2pi_low_rank),
+    .traits = P2PI_NEEDS_ROWS,
 };

@@ -159,4 +159,5 @@ const p2pi_compressor_vt p2pi_compressor_cnat = {
     .family = 25,
     .quantiser = &cnat_quantiser,
     .work = sizeof(fields),
+    .traits = P2PI_UNCORRELATED,
 };

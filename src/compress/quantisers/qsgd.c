@@ -211,6 +211,7 @@ const p2pi_compressor_vt p2pi_compressor_qsgd = {
     .family = 23,
     .quantiser = &qsgd_quantiser,
     .work = sizeof(quantisation),
+    .traits = P2PI_UNCORRELATED,
 };
 
 const p2pi_compressor_vt p2pi_compressor_qinf = {
@@ -219,4 +220,5 @@ const p2pi_compressor_vt p2pi_compressor_qinf = {
     .family = 24,
     .quantiser = &qsgd_quantiser,
     .work = sizeof(quantisation),
+    .traits = P2PI_UNCORRELATED,
 };

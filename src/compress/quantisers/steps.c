@@ -255,4 +255,5 @@ const p2pi_compressor_vt p2pi_compressor_steps = {
     .scheme = &steps_scheme,
     .open = steps_open,
     .work = sizeof(stepping),
+    .traits = P2PI_WEIGHS,
 };

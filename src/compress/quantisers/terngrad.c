@@ -115,4 +115,5 @@ const p2pi_compressor_vt p2pi_compressor_terngrad = {
     .family = 22,
     .quantiser = &terngrad_quantiser,
     .work = sizeof(double),
+    .traits = P2PI_UNCORRELATED,
 };

@@ -86,4 +86,5 @@ const p2pi_compressor_vt p2pi_compressor_bernoulli = {
                sizeof(bernoulli_param) },
     .family = 8,
     .sparsifier = &bernoulli_sparsifier,
+    .traits = P2PI_UNCORRELATED,
 };

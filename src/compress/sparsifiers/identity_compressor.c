@@ -27,4 +27,5 @@ const p2pi_compressor_vt p2pi_compressor_identity = {
     .entry = { "identity", "send every entry", "-", identity_options, sizeof(identity_param) },
     .family = 1,
     .sparsifier = &identity_sparsifier,
+    .traits = P2PI_IDENTITY,
 };

@@ -87,4 +87,5 @@ const p2pi_compressor_vt p2pi_compressor_randk = {
     .family = 3,
     .sparsifier = &randk_sparsifier,
     .work = sizeof(randk_work),
+    .traits = P2PI_UNCORRELATED,
 };

@@ -69,4 +69,5 @@ const p2pi_compressor_vt p2pi_compressor_scaled = {
     .open = scaled_open,
     .operands = 1,
     .work = sizeof(double),
+    .traits = P2PI_SCALES,
 };

@@ -268,7 +268,7 @@ p2pi_means_get(p2pi_means *self, uint64_t position, double *values, size_t count
         return p2p_fail(P2P_EINVAL, "mean of %zu values: expected an array of 1 to %d", count, P2P_MEAN_MAX);
     if (self->node->tolerated > 0 && self->node->layout->figures.diameter > 1)
         return p2p_fail(P2P_ENOTSUP, "mean with aggregator %s: expected topology complete",
-                        self->node->values->aggregator.s);
+                        p2p_swarm_get(self->node->swarm, "aggregator"));
     self->called_at = position;
     while (needs_number(self, position))
         if ((st = begin(self, next_number(self), position, values, count)) != P2P_OK)

@@ -154,7 +154,7 @@ p2pi_start_values_take(p2pi_start_values *self, const p2pi_node_message *message
 
     if ((h->kind == P2PI_PROPOSE) != (self->proposals != NULL))
         return p2pi_because(P2PI_INVALID, "%s in a swarm with aggregator %s", p2pi_kind_name(h->kind),
-                            node->values->aggregator.s);
+                            p2p_swarm_get(node->swarm, "aggregator"));
     if (h->kind == P2PI_PROPOSE)
         return p2pi_proposals_take(self->proposals, message);
     if (p2pi_agree_read(message->payload, h->payload, &phase, &numbers) != P2P_OK)

@@ -53,7 +53,7 @@ begin(p2pi_shortage *self, const p2pi_node_state *node, size_t vectors)
             node, 1,
             "aggregator %s has too few vectors from round %u: %zu of the %zu that it needs; waiting for the "
             "absent nodes for up to %s",
-            node->values->aggregator.s, self->round, vectors, self->needed,
+            p2p_swarm_get(node->swarm, "aggregator"), self->round, vectors, self->needed,
             p2p_quantity_format(P2P_TIME, wait_seconds(node)).s);
 }
 
@@ -78,7 +78,7 @@ p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, int may_le
     return p2p_fail(P2P_ETIMEDOUT,
                     "node %u: aggregator %s has had too few vectors since round %u: %zu of the %zu that it needs, so "
                     "the nodes could not cooperate; return-timeout makes them wait for failed nodes",
-                    node->rank, node->values->aggregator.s, self->round, vectors, self->needed);
+                    node->rank, p2p_swarm_get(node->swarm, "aggregator"), self->round, vectors, self->needed);
 }
 
 int

@@ -9,7 +9,6 @@
 #include "node/core/zstd_payload.h"
 #include "problem/problems.h"
 #include "problem/set_summary.h"
-#include "swarm/catalogue.h"
 #include "swarm/granularity.h"
 #include "swarm/plugins.h"
 #include "topology/graph_paths.h"
@@ -55,17 +54,6 @@ add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *prob
     return st;
 }
 
-static p2p_status
-add_spec(p2pi_hello *hello, const p2pi_node_state *node, p2p_family family, const char *spec)
-{
-    char text[P2PI_FIELD_VALUE_MAX + 2];
-    p2p_status st = p2pi_catalogue_canonical(family, spec, text, sizeof text);
-
-    if (st != P2P_OK)
-        return p2pi_swarm_blame(node->swarm, p2p_family_name(family), st);
-    return p2pi_hello_add(hello, p2p_family_name(family), "%s", text);
-}
-
 /* The formats of the layers decide those of the messages. */
 static p2p_status
 add_type(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *problem)
@@ -102,7 +90,7 @@ add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *p
     p2p_status st;
 
     if (problem == NULL)
-        st = add_spec(hello, node, P2P_FAMILY_PROBLEM, node->values->problem.s);
+        st = p2pi_hello_add(hello, "problem", "%s", node->values->problem.s);
     else if (p2pi_problem_is_built_in(problem))
         st = p2pi_hello_add(hello, "problem", "%s", p2p_problem_spec(problem));
     else
@@ -138,16 +126,17 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 {
     const p2pi_description *v = node->values;
     const p2p_topology *t = node->layout->topology;
-    p2p_text graph = v->topology;
-    const char *topology = strncmp(graph.s, "file:", 5) == 0 ? "file" : graph.s;
-    const char *mixing = strncmp(v->mixing.s, "file:", 5) == 0 ? "file" : v->mixing.s;
+    p2p_text graph;
+    const char *topology = v->topology.traits & P2P_SPEC_FILE ? "file" : graph.s;
+    const char *mixing = v->mixing.traits & P2P_SPEC_FILE ? "file" : v->mixing.s;
     p2p_status st;
 
+    strcpy(graph.s, v->topology.s);
     if ((st = p2pi_graph_paths_map("topology", &graph, leave_out, NULL)) != P2P_OK ||
         (st = p2pi_hello_open(hello)) != P2P_OK || (st = p2pi_hello_add(hello, "name", "%s", v->name.s)) != P2P_OK ||
-        (st = add_spec(hello, node, P2P_FAMILY_METHOD, v->method.s)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "method", "%s", v->method.s)) != P2P_OK ||
         (st = add_compressor(hello, node, problem)) != P2P_OK ||
-        (st = add_spec(hello, node, P2P_FAMILY_AGGREGATOR, v->aggregator.s)) != P2P_OK ||
+        (st = p2pi_hello_add(hello, "aggregator", "%s", v->aggregator.s)) != P2P_OK ||
         (st = add_plugins(hello, v)) != P2P_OK || (st = add_problem(hello, node, problem)) != P2P_OK ||
         (st = p2pi_hello_add(hello, "topology", "%s mixed by %s, %zu nodes, %zu edges, hash %016llx", topology,
                              mixing, p2p_topology_size(t), p2p_topology_edges(t),
@@ -171,7 +160,7 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
         return st;
     if (v->state != 0 && (st = p2pi_hello_add(hello, "state", "%s", p2p_swarm_get(node->swarm, "state"))) != P2P_OK)
         return st;
-    if (strcmp(v->channel.s, "none") != 0 && (st = add_spec(hello, node, P2P_FAMILY_CHANNEL, v->channel.s)) != P2P_OK)
+    if ((v->channel.traits & P2P_SPEC_NOISY) && (st = p2pi_hello_add(hello, "channel", "%s", v->channel.s)) != P2P_OK)
         return st;
     return v->part != P2P_AUTO_INT ? p2pi_hello_add(hello, "part", "%lld", (long long)v->part) : P2P_OK;
 }

@@ -125,12 +125,13 @@ take_local_defaults(p2pi_node_state *node)
     if (values == NULL)
         return P2P_ENOMEM;
     *values = *node->values;
-    if (!p2pi_swarm_is_given(node->swarm, "method"))
-        values->method = (p2p_text){ "admm" };
     if (!p2pi_swarm_is_given(node->swarm, "tolerance"))
         values->tolerance = 1e-6;
     node->values = values;
-    return P2P_OK;
+    if (p2pi_swarm_is_given(node->swarm, "method"))
+        return P2P_OK;
+    values->compresses_by_itself = 0;
+    return p2p_spec_parse("method", "admm", &values->method);
 }
 
 static p2p_status

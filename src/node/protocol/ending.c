@@ -154,7 +154,7 @@ why_no_bound(const p2pi_machine *self)
 {
     if (self->mode->why_no_bound != NULL)
         return self->mode->why_no_bound;
-    if (strcmp(self->node.values->aggregator.s, "mean") != 0)
+    if (self->node.values->aggregator.traits & P2P_SPEC_ROBUST)
         return "the aggregator expects Byzantine nodes, which could falsify the mean gradient";
     if (self->given.filter.size > 0 && self->given.role == NULL)
         return "a check would send vectors that have not passed the filter";

@@ -32,7 +32,7 @@ check_idle_keys(const p2pi_machine *self, const p2pi_engine_traits *traits)
 {
     const p2pi_description *v = self->node.values;
 
-    if (strcmp(v->mixing.s, "auto") != 0 && !traits->gossips)
+    if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !traits->gossips)
         return p2p_fail(
             P2P_ENOTSUP,
             "mixing=%s does nothing with method=%s: expected mixing auto, or a gossip method such as cold",
@@ -102,10 +102,11 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
         .topology = self->node.layout->topology,
         .figures = &self->node.layout->figures,
         .problem = self->loaded->problem,
+        .table = p2pi_method_row(&v->method),
         .method = v->method.s,
         .compressor = compressor,
-        .aggregator = v->aggregator.s,
-        .channel = v->channel.s,
+        .aggregator = v->aggregator.traits & P2P_SPEC_ROBUST ? v->aggregator.s : NULL,
+        .channel = v->channel.traits & P2P_SPEC_NOISY ? v->channel.s : NULL,
         .batch = { (size_t)v->batch, (int)v->shuffle },
         .smoothness = constants[P2PI_AGREED_UNKNOWN] > 0 ? 0 : constants[P2PI_AGREED_L],
         .convexity = -constants[P2PI_AGREED_MU],
@@ -124,7 +125,7 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
         .window = P2PI_WINDOW_BYTES,
         .threads = self->given.threads,
     };
-    return st == P2P_OK ? p2pi_catalogue_method(out->method, &out->table) : st;
+    return st;
 }
 
 /* The factors are 0 if there was no search. */

@@ -37,7 +37,7 @@ log_mixing(const p2pi_machine *self, int level)
 {
     const p2pi_description *v = self->node.values;
 
-    if (strcmp(v->mixing.s, "auto") != 0 && !p2pi_aggregator_is_weighted(v->aggregator.s))
+    if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !p2pi_aggregator_is_weighted(v->aggregator.s))
         p2pi_node_log(&self->node, level,
                       "aggregator %s ignores the weights of mixing %s; clipped-gossip, cs-plus, gts and ios use them",
                       v->aggregator.s, v->mixing.s);

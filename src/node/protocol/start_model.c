@@ -11,10 +11,7 @@
 int
 p2pi_start_model_is_own(const p2pi_machine *self)
 {
-    const p2p_method *method;
-
-    return p2pi_catalogue_method(self->node.values->method.s, &method) == P2P_OK &&
-           (method->traits & P2P_METHOD_CONSENSUS) != 0;
+    return (p2pi_method_row(&self->node.values->method)->traits & P2P_METHOD_CONSENSUS) != 0;
 }
 
 /* A new generation must not fail because its new site has changed the problem, such as the columns of rvfl. */

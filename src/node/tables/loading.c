@@ -11,7 +11,6 @@
 #include <math.h>
 #include <p2popt/unstable/validation.h>
 #include <stdio.h>
-#include <string.h>
 
 /* Seconds for which a site that cannot pool waits for neighbours, only to send them the reason of its end. */
 static const double farewell = 10;
@@ -134,7 +133,7 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
     const p2pi_node_state *node = self->node;
     const p2pi_description *v = node->values;
     const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
-    const p2pi_problem_vt *problem = p2pi_problem_named(v->problem.s);
+    const p2pi_problem_vt *problem = p2pi_problem_row(&v->problem);
     p2pi_shard_rule rule;
     p2p_status st = p2pi_partition_check(shard.rule, &rule), breach;
 
@@ -167,7 +166,7 @@ p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config)
         return st;
     if (problem != NULL)
         return use_problem(self, problem);
-    if (!reads && strcmp(node->values->shard.s, "contiguous") != 0)
+    if (!reads && (node->values->shard.traits & P2P_SPEC_NEEDS_DATA))
         return p2pi_swarm_blame(node->swarm, "shard",
                                 p2p_fail(P2P_EINVAL, "shard %s: needs data", node->values->shard.s));
     if (reads && (st = read_data(self, config)) != P2P_OK)

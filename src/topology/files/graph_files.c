@@ -264,6 +264,7 @@ const p2pi_generator p2pi_topology_file = {
                .options = file_options,
                .param_size = sizeof(file_param) },
     .traits = P2PI_BARE | P2PI_OWN_SIZE,
+    .spec_traits = P2P_SPEC_FILE,
     .build = build_file,
 };
 

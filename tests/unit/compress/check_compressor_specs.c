@@ -36,12 +36,12 @@ START_TEST(canonical_texts)
         { "scaled(randk)+lhc", "lhc(scaled(randk))" },
     };
     p2p_compressor *c;
-    char again[256];
+    p2p_spec again;
 
     ck_ok(p2p_compressor_new(&c, texts[_i][0], &shape));
     ck_assert_str_eq(p2p_compressor_spec(c), texts[_i][1]);
-    ck_ok(p2pi_compressor_canonical(p2p_compressor_spec(c), again, sizeof again));
-    ck_assert_str_eq(again, texts[_i][1]);
+    ck_ok(p2pi_compressor_parse(p2p_compressor_spec(c), &again));
+    ck_assert_str_eq(again.s, texts[_i][1]);
     p2p_compressor_destroy(&c);
 }
 END_TEST

@@ -34,7 +34,7 @@ START_TEST(granularity_makes_the_compressor)
         { "layer", "topk:k=5", "topk:k=5", 1, P2P_F64, "" },
         { "layer", "identity", "identity", 2, P2P_F64, "" },
         { "bucket:8kB", "sign", "layers(sign,fuse=1000)", 2, P2P_F64, "" },
-        { "bucket:25MB", "qinf:bits=2", "layers(qinf:bits=2,fuse=6250000)", 2, P2P_F32, "" },
+        { "bucket:25MB", "qinf:bits=3", "layers(qinf:bits=3,fuse=6250000)", 2, P2P_F32, "" },
         { "model", "sign", "layers(sign,others=(b*=identity))", 2, P2P_F64, "b*=identity" },
         { "layer", "sign", "layers(sign,others=(A=topk:k=1%,vt=f16;*=identity))", 2, P2P_F64,
           "A=topk:k=1%,vt=f16;*=identity" },
@@ -47,7 +47,7 @@ START_TEST(granularity_makes_the_compressor)
     char text[P2PI_SPEC_MAX];
 
     snprintf(v.granularity.s, sizeof v.granularity.s, "%s", cases[_i].granularity);
-    snprintf(v.compressor.s, sizeof v.compressor.s, "%s", cases[_i].compressor);
+    ck_ok(p2p_spec_parse("compressor", cases[_i].compressor, &v.compressor));
     snprintf(v.layer.s, sizeof v.layer.s, "%s", cases[_i].layer);
     ck_ok(p2pi_granularity_check(v.granularity.s));
     ck_ok(p2pi_layer_overrides_check(v.layer.s));

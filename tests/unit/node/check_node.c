@@ -1,5 +1,6 @@
 #include "runner.h"
 
+Suite *spellings_suite(void);
 Suite *swarm_suite(void);
 Suite *zstd_payload_suite(void);
 Suite *termination_suite(void);
@@ -29,18 +30,31 @@ int
 main(void)
 {
     Suite *suites[] = {
-        optimality_suite(),     column_statistics_suite(),
-        swarm_suite(),          zstd_payload_suite(),
-        termination_suite(),    link_state_suite(),
-        byzantine_suite(),      sim_suite(),
-        resync_suite(),         checkpoint_suite(),
-        granularity_suite(),    churn_suite(),
-        deadline_suite(),       drive_suite(),
-        locale_suite(),         events_suite(),
-        recovery_suite(),       double_sessions_suite(),
-        requests_suite(),       control_suite(),
-        endings_suite(),        members_suite(),
-        robust_columns_suite(), pace_suite(),
+        optimality_suite(),
+        column_statistics_suite(),
+        swarm_suite(),
+        spellings_suite(),
+        zstd_payload_suite(),
+        termination_suite(),
+        link_state_suite(),
+        byzantine_suite(),
+        sim_suite(),
+        resync_suite(),
+        checkpoint_suite(),
+        granularity_suite(),
+        churn_suite(),
+        deadline_suite(),
+        drive_suite(),
+        locale_suite(),
+        events_suite(),
+        recovery_suite(),
+        double_sessions_suite(),
+        requests_suite(),
+        control_suite(),
+        endings_suite(),
+        members_suite(),
+        robust_columns_suite(),
+        pace_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -335,8 +335,10 @@ START_TEST(later_faults_name_the_line_too)
     p2p_swarm *s;
 
     put("name: x\ntopology: rink\nnodes:\n  - endpoint: tcp://a:1\n");
+    ck_fails(p2p_swarm_read(&s, path), P2P_EPARSE, ":2: topology \"rink\"");
+    put("name: x\ntopology: torus:rows=3,cols=4\nnodes:\n  - endpoint: tcp://a:1\n");
     ck_ok(p2p_swarm_read(&s, path));
-    ck_fails(p2p_swarm_topology(s, &t), P2P_EPARSE, ":2: topology \"rink\"");
+    ck_fails(p2p_swarm_topology(s, &t), P2P_EINVAL, ":2: topology \"torus");
     p2p_swarm_destroy(&s);
     put("nodes:\n  - endpoint: tcp://a:1\n  - endpoint: tcp://a:1\n");
     ck_ok(p2p_swarm_read(&s, path));

@@ -25,7 +25,7 @@ check_node_SOURCES = \
 	%D%/check_sim.c \
 	%D%/check_zstd_payload.c \
 	%D%/check_termination.c \
-	%D%/check_swarm.c \
+	%D%/check_spellings.c %D%/check_swarm.c \
 	%D%/post_office.c \
 	%D%/post_office.h \
 	%D%/swarms.c \

@@ -2,6 +2,7 @@
 #include "runner.h"
 
 #include "data/dataset.h"
+#include "problem/problems.h"
 
 #include <math.h>
 #include <p2popt/unstable/all.h>
@@ -374,6 +375,15 @@ START_TEST(every_problem_is_listed)
 }
 END_TEST
 
+/* The limits of a site need the link, to find a row that its offset singles out. */
+START_TEST(a_problem_has_a_link_exactly_if_it_takes_offsets)
+{
+    const p2pi_problem_vt *row = p2pi_problem_named(p2p_family_entry(P2P_FAMILY_PROBLEM, (size_t)_i)->name);
+
+    ck_assert_msg((row->link != P2PI_NO_LINK) == (row->auxiliaries >> P2PI_OFFSETS & 1), "%s", row->entry.name);
+}
+END_TEST
+
 Suite *
 models_suite(void)
 {
@@ -393,6 +403,7 @@ models_suite(void)
     tcase_add_test(tc, networks_take_sparse_rows);
     tcase_add_test(tc, a_nan_score_is_divergence);
     tcase_add_loop_test(tc, every_problem_is_listed, 0, count);
+    tcase_add_loop_test(tc, a_problem_has_a_link_exactly_if_it_takes_offsets, 0, count);
     tcase_add_loop_test(tc, floats_are_doubles_rounded_once, 0, SPECS);
     suite_add_tcase(suite, tc);
     return suite;
