@@ -72,6 +72,8 @@ check "the text of a spec decides nothing" \
     refuses src/model/new.c 'int plain = strcmp(v->aggregator.s, "mean") == 0;' "expected its traits"
 check "also not in the tool" \
     refuses apps/lab/lab.c 'int own = strncmp(p2p_swarm_get(swarm, "shard"), "own", 3) == 0;' "expected its traits"
+check "a message of the library names no option" \
+    refuses src/model/new.c 'const char *advice = "continue with --resume";' "expected the setting"
 check "a new module needs a line" refuses src/solve/solve.c '' "no line for src/solve"
 check "so does a new folder of the node" refuses src/node/new/new.c '' "no line for src/node/new"
 check "a line needs its folder" refuses src/layers 'sim: base' "no folder src/sim"

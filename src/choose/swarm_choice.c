@@ -55,7 +55,7 @@ set(decision *self, const char *key, const char *value)
     if (self->status != P2P_OK || *value == '\0' || is_given(self, key))
         return;
     self->status = p2p_swarm_set(self->swarm, key, value);
-    EXPLAIN(self, "%s--%s %s", self->situation.choice.reason[0] != '\0' ? " " : "", key, value);
+    EXPLAIN(self, "%s`%s` %s", self->situation.choice.reason[0] != '\0' ? " " : "", key, value);
 }
 
 static void
@@ -149,7 +149,8 @@ explain_inputs(decision *self)
     if (!has(self, P2PI_IF_AVERAGE))
         EXPLAIN(self, ", L/mu = %.0f%s", is->condition, is->assumed.condition ? " (assumed)" : "");
     EXPLAIN(self, ", links of %s and %s%s:", isinf(rate) ? "any rate" : p2p_quantity_format(P2P_RATE, rate).s,
-            p2p_quantity_format(P2P_TIME, is->links.latency).s, is->assumed.links ? " (assumed, see --links)" : "");
+            p2p_quantity_format(P2P_TIME, is->links.latency).s,
+            is->assumed.links ? " (assumed, see `latency` and `bandwidth`)" : "");
 }
 
 static void
@@ -158,7 +159,7 @@ explain_estimate(decision *self, const p2pi_estimate *e)
     EXPLAIN(self, "\n  %s, %.30s%s%s: %.0f round%s, %s, %s%s", e->candidate->method, e->compressor,
             *e->topology != '\0' ? ", " : "", e->topology, e->cost.rounds, e->cost.rounds > 1 ? "s" : "",
             p2p_quantity_format(P2P_SIZE, e->cost.bytes).s, p2p_quantity_format(P2P_TIME, e->cost.seconds).s,
-            e->is_late ? ", too slow for --round-timeout" : "");
+            e->is_late ? ", too slow for `round-timeout`" : "");
 }
 
 static void

@@ -31,7 +31,7 @@ p2pi_tolerant_choice(p2p_swarm *swarm, p2pi_situation *situation)
         st = p2pi_tolerate_check(v, graph, &(const char *){ NULL });
     p2p_topology_destroy(&graph);
     choice->reason[0] = '\0';
-    p2pi_text_append(choice->reason, sizeof choice->reason, "--method %s --aggregator %s --topology %s", v->method.s,
+    p2pi_text_append(choice->reason, sizeof choice->reason, "`method` %s `aggregator` %s `topology` %s", v->method.s,
                      p2p_swarm_get(swarm, "aggregator"), v->topology.s);
     return st;
 }

@@ -85,16 +85,16 @@ p2pi_rare_level_refuse(const p2pi_rare_level *self, p2pi_level_limit limit)
 {
     if (self->is_header)
         return p2p_fail(P2P_EREFUSED, "the first line of its table looks like a row, which must not leave the site "
-                                      "as names: use header=no, or start that node with --allow-rare header");
+                                      "as names: use header=no, or start that node with `allow_rare` header");
     if (self->is_missing)
         return p2p_fail(P2P_EREFUSED,
                         "column %s has fewer than %zu missing values, whose rows can identify a person: use "
-                        "missing=drop, or start that node with --allow-rare %s",
+                        "missing=drop, or start that node with `allow_rare` %s",
                         self->column.s, limit.rows, self->column.s);
     return p2p_fail(
         P2P_EREFUSED,
         "column %s has a level with fewer than %zu rows, which can identify a person: leave the column out "
-        "with skip=COLUMN, merge such levels, or start that node with --allow-rare %s",
+        "with skip=COLUMN, merge such levels, or start that node with `allow_rare` %s",
         self->column.s, limit.rows, self->column.s);
 }
 

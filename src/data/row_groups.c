@@ -194,7 +194,7 @@ arrange_folds(const arrangement *self, size_t folds)
         if (rows_in(scan, f) == 0)
             return p2p_fail(P2P_EINVAL,
                             "its table is too small for %zu folds with %zu rows of each level: expected fewer folds, "
-                            "or start that node with a lower --limits level-rows=N",
+                            "or start that node with a lower `limits` level-rows=N",
                             folds, self->least);
     if (has_moved)
         p2pi_guess(&scan->guesses,

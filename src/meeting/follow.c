@@ -172,7 +172,7 @@ search(follower *self, p2pi_ticket *ticket)
         if (was_heard || (st != P2P_ETIMEDOUT && (st != P2P_EIO || (st = outlast_trouble(self)) != P2P_OK)))
             return st;
     }
-    return p2p_fail(P2P_ETIMEDOUT, "%s has not invited for %s: it must run p2popt invite --into",
+    return p2p_fail(P2P_ETIMEDOUT, "%s has not invited for %s: it must run an invitation with `previous`",
                     p2p_swarm_label(m->previous, 0).s, p2p_quantity_format(P2P_TIME, timeout).s);
 }
 
@@ -191,7 +191,7 @@ p2p_swarm_follow(p2p_swarm **out, p2p_meeting *meeting)
     if ((st = p2pi_meeting_read(&self.meeting, meeting)) != P2P_OK)
         return st;
     if ((st = p2pi_generation_rank(&self.meeting, &self.rank)) == P2P_OK && self.rank == 0)
-        st = p2p_fail(P2P_EINVAL, "this site is node 0, which invites: expected p2popt invite --into");
+        st = p2p_fail(P2P_EINVAL, "this site is node 0, which invites: expected an invitation with `previous`");
     if (st == P2P_OK && (st = p2pi_generation_secret(&self.meeting, 0, ticket.secret)) == P2P_OK)
         st = search(&self, &ticket);
     sodium_memzero(&ticket, sizeof ticket);

@@ -146,7 +146,7 @@ open_next(invitation *self)
     p2p_status st = p2pi_generation_rank(m, &rank);
 
     if (st == P2P_OK && rank > 0)
-        return p2p_fail(P2P_EINVAL, "this site is %s, but only %s invites: expected p2popt join --into",
+        return p2p_fail(P2P_EINVAL, "this site is %s, but only %s invites: expected a join with `previous`",
                         p2p_swarm_label(m->previous, rank).s, p2p_swarm_label(m->previous, 0).s);
     if (st != P2P_OK || (st = p2pi_generation_address(m, is_running, &r->ticket)) != P2P_OK ||
         (st = p2p_swarm_set(self->settings, "previous", p2pi_generation_link(m->previous).s)) != P2P_OK)

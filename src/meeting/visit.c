@@ -271,7 +271,7 @@ check_first_contact(const visit *self, double now)
                         self->address);
     return p2p_fail(P2P_ETIMEDOUT,
                     "no inviter answers at %s: check that p2popt invite still runs, and that this site can reach the "
-                    "port. Otherwise the inviter needs --host or --relay",
+                    "port. Otherwise the inviter needs `host` or `relay`",
                     self->address);
 }
 

@@ -89,7 +89,7 @@ check_sites(const p2pi_site_limits *self, const p2p_swarm *swarm)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL,
                     "the run may begin with %zu site%s: expected at least %zu: add sites, or start that node with "
-                    "--limits sites=%zu",
+                    "`limits` sites=%zu",
                     sites, p2pi_plural(sites), self->sites, sites);
 }
 
@@ -102,11 +102,11 @@ check_rows(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *bre
     if (rows >= self->rows)
         return P2P_OK;
     snprintf(breach->warning, sizeof breach->warning,
-             "the table has %zu row%s for training: the node will not train with this file without --limits rows=%zu",
+             "the table has %zu row%s for training: the node will not train with this file without `limits` rows=%zu",
              rows, p2pi_plural(rows), rows);
     return p2p_fail(P2P_EINVAL,
                     "its table has fewer than %zu rows for training, so its sums can identify a person: add rows, or "
-                    "start that node with a lower --limits rows=N",
+                    "start that node with a lower `limits` rows=N",
                     self->rows);
 }
 
@@ -121,11 +121,11 @@ check_levels(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *b
     if (rare.is_header)
         snprintf(breach->warning, sizeof breach->warning,
                  "the names of the columns look like a row: the node will not train with this file without "
-                 "--allow-rare header");
+                 "`allow_rare` header");
     else
         snprintf(breach->warning, sizeof breach->warning,
                  "%s of column %s has fewer than %zu rows: the node will not train with this file without "
-                 "--allow-rare %s",
+                 "`allow_rare` %s",
                  rare.level, rare.column.s, self->level.rows, rare.column.s);
     return p2pi_rare_level_refuse(&rare, self->level);
 }
@@ -140,7 +140,7 @@ check_weights(const p2pi_site_limits *self, const p2pi_problem_vt *problem, p2pi
         return st;
     return p2p_fail(P2P_EREFUSED,
                     "column %s gives most of the weight to fewer than %zu rows, whose sums can identify a person: "
-                    "check its role and its units, or start that node with --allow-rare %s",
+                    "check its role and its units, or start that node with `allow_rare` %s",
                     column.s, self->level.rows, column.s);
 }
 
@@ -213,7 +213,7 @@ p2pi_site_limits_parameters(const p2pi_site_limits *self, const p2p_swarm *swarm
         return P2P_OK;
     return p2p_fail(P2P_EINVAL,
                     "the model has %zu parameters for the %.0f rows of %s%s: expected at most %g per row: use fewer "
-                    "columns%s, or start that node with --limits parameters=%.0f%s",
+                    "columns%s, or start that node with `limits` parameters=%.0f%s",
                     parameters, rows, has_folds ? "one fold of " : "",
                     is_masked ? "all sites without the largest other one" : "its table", self->parameters,
                     has_folds ? " or folds" : "", ceil(needed <= 1 ? 100 * needed : needed), needed <= 1 ? "%" : "");

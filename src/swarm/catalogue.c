@@ -96,9 +96,14 @@ p2p_spec_parse(const char *family, const char *text, p2p_spec *out)
 unsigned
 p2p_spec_traits(const char *family, const char *text)
 {
+    char earlier[P2PI_SPEC_MAX];
     p2p_spec spec;
 
-    return p2p_spec_parse(family, text, &spec) == P2P_OK ? spec.traits : 0;
+    snprintf(earlier, sizeof earlier, "%s", p2p_last_error());
+    if (p2p_spec_parse(family, text, &spec) == P2P_OK)
+        return spec.traits;
+    p2p_fail(P2P_EINVAL, "%s", earlier); /* the caller may be about to report that failure */
+    return 0;
 }
 
 p2p_status

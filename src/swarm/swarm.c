@@ -108,7 +108,7 @@ static const p2p_option keys[] = {
       "rounds between reports, by default a hundredth of all, at most 100; 0: only the last",
       offsetof(p2pi_description, report_every) },
     { "previous", P2P_OPT_TEXT, "", NULL, NULL,
-      "NODES:HASH of the description that this one continues; p2popt invite --into sets it",
+      "NODES:HASH of the description that this one continues; an invitation of further sites sets it",
       offsetof(p2pi_description, previous) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };

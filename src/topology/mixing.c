@@ -92,7 +92,7 @@ p2pi_topology_note_weights(p2p_topology *self)
     if ((st = p2pi_topology_spectrum(self, 0, &gap, &high)) == P2P_OK &&
         (st = metropolis_gap(self, &usual)) == P2P_OK && 10 * gap < usual)
         p2pi_text_append(self->notice, sizeof self->notice,
-                         " give a spectral gap of only %.2g (--mixing metropolis gives %.2g)", gap, usual);
+                         " give a spectral gap of only %.2g (`mixing` metropolis gives %.2g)", gap, usual);
     return st == P2P_ENOTSUP ? P2P_OK : st;
 }
 

@@ -58,7 +58,7 @@ p2pi_host_to_bind(const char *endpoint, char *out, size_t cap)
     if (!name_of(endpoint, name) || if_nametoindex(name) != 0)
         snprintf(out, cap, "%s", endpoint);
     else if ((error = resolve(name, address)) != 0)
-        return p2p_fail(P2P_EIO, "%s cannot be bound: %s; use --listen tcp://0.0.0.0%s", endpoint,
+        return p2p_fail(P2P_EIO, "%s cannot be bound: %s; use `listen` tcp://0.0.0.0%s", endpoint,
                         gai_strerror(error), strrchr(endpoint, ':'));
     else
         snprintf(out, cap, strchr(address, ':') != NULL ? "tcp://[%s]%s" : "tcp://%s%s",

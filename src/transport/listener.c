@@ -202,7 +202,7 @@ p2pi_listener_bind(int *fd, const char *endpoint, unsigned ports)
         continue;
     if (*fd < 0 && errno == EADDRNOTAVAIL)
         return p2p_fail(
-            P2P_EIO, "%s is no address of this machine: if a router forwards the port, use --listen tcp://0.0.0.0%s",
+            P2P_EIO, "%s is no address of this machine: if a router forwards the port, use `listen` tcp://0.0.0.0%s",
             endpoint, port);
     return *fd >= 0 ? P2P_OK : p2p_fail(P2P_EIO, "%s cannot be bound: %s", endpoint, strerror(errno));
 }

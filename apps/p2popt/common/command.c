@@ -201,7 +201,7 @@ command_usage_error(const command *self, const char *format, ...)
     va_end(args);
     json_note_error(text);
     fprintf(stderr, "%s%s %s:%s %s (see %s %s --help)\n", terminal_colour(stderr, STYLE_ERROR), command_program,
-            self->name, terminal_colour(stderr, STYLE_PLAIN), text, command_program, self->name);
+            self->name, terminal_colour(stderr, STYLE_PLAIN), with_options(text).s, command_program, self->name);
     return EXIT_USAGE;
 }
 
@@ -216,7 +216,7 @@ int
 command_failure(const command *self, p2p_status status)
 {
     fprintf(stderr, "%s%s %s:%s %s\n", terminal_colour(stderr, STYLE_ERROR), command_program, self->name,
-            terminal_colour(stderr, STYLE_PLAIN), p2p_last_error());
+            terminal_colour(stderr, STYLE_PLAIN), with_options(p2p_last_error()).s);
     json_note_error(p2p_last_error());
     return status == P2P_EINVAL || status == P2P_EPARSE || status == P2P_ENOTSUP ? EXIT_USAGE : EXIT_RUN;
 }

@@ -1,5 +1,7 @@
 #include "common/json_output.h"
 
+#include "common/option_names.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -37,7 +39,7 @@ json_print(json_t *result, size_t flags)
     if ((lost = result == NULL))
         return;
     if (error[0] != '\0')
-        json_object_set_new(result, "error", json_text(error));
+        json_object_set_new(result, "error", json_text(with_options(error).s));
     json_dumpf(result, stdout, flags);
     putchar('\n');
     json_decref(result);

@@ -1,6 +1,7 @@
 #include "common/method_choice.h"
 
 #include "common/link_list.h"
+#include "common/option_names.h"
 #include "common/swarm_arguments.h"
 #include "common/terminal.h"
 
@@ -74,5 +75,5 @@ method_choice_print(const command *cmd, const method_choice *self)
         return;
     terminal_line(stderr, "p2popt %s: auto chooses %.*s", cmd->name, (int)(estimates - reason), reason);
     if (*estimates != '\0')
-        fprintf(stderr, "%s\n", estimates + 1);
+        fprintf(stderr, "%s\n", with_options(estimates + 1).s);
 }

@@ -1,5 +1,7 @@
 #include "common/option_names.h"
 
+#include <p2popt/unstable/swarm_details.h>
+#include <stdio.h>
 #include <string.h>
 
 /* The section "Options" of p2popt(1) has this table. The other names are those of PyTorch, Flower and the papers. */
@@ -40,4 +42,45 @@ option_names_of(const char *name)
     while (row->name != NULL && strcmp(row->name, name) != 0)
         row++;
     return row;
+}
+
+/* The settings that are members of structs. A key of the swarm description needs no row: its option has its name. */
+static const char *const settings[][2] = {
+    { "`allow_rare`", "--allow-rare" },
+    { "`allow_unmasked`", "--allow-unmasked" },
+    { "`host`", "--host" },
+    { "`latency` and `bandwidth`", "--links" },
+    { "`limits`", "--limits" },
+    { "`listen`", "--listen" },
+    { "`relay`", "--relay" },
+    { "`resume`", "--resume" },
+    { "a join with `previous`", "p2popt join --into" },
+    { "an invitation with `previous`", "p2popt invite --into" },
+};
+
+/* An option is never longer than its setting. */
+static void
+replace_all(char *text, const char *setting, const char *option)
+{
+    for (char *at = text; (at = strstr(at, setting)) != NULL; at += strlen(option)) {
+        memmove(at + strlen(option), at + strlen(setting), strlen(at + strlen(setting)) + 1);
+        memcpy(at, option, strlen(option));
+    }
+}
+
+option_text
+with_options(const char *message)
+{
+    char setting[64], option[64];
+    option_text text;
+
+    snprintf(text.s, sizeof text.s, "%s", message);
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
+        replace_all(text.s, settings[i][0], settings[i][1]);
+    for (const p2p_option *key = p2p_swarm_options(); key->key != NULL; key++) {
+        snprintf(setting, sizeof setting, "`%s`", key->key);
+        snprintf(option, sizeof option, "--%s", key->key);
+        replace_all(text.s, setting, option);
+    }
+    return text;
 }

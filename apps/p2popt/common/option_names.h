@@ -15,4 +15,11 @@ typedef struct {
 /** Returns the names of a long option. For most options, they are empty. */
 const option_names *option_names_of(const char *name);
 
+typedef struct {
+    char s[8192];
+} option_text;
+
+/** Copy a message of the library, and replace each setting, such as `allow_rare`, by its option. */
+option_text with_options(const char *message);
+
 #endif

@@ -1,6 +1,7 @@
 #include "common/swarm_part.h"
 
 #include "common/certificate.h"
+#include "common/option_names.h"
 
 #include <stdlib.h>
 
@@ -15,7 +16,8 @@ void
 swarm_part_notice(const p2p_topology *topology)
 {
     if (p2p_topology_notice(topology)[0] != '\0')
-        fprintf(stderr, "%s: %s: %s\n", command_program, p2p_topology_spec(topology), p2p_topology_notice(topology));
+        fprintf(stderr, "%s: %s: %s\n", command_program, p2p_topology_spec(topology),
+                with_options(p2p_topology_notice(topology)).s);
 }
 
 p2p_status

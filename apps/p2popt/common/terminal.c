@@ -1,5 +1,6 @@
 #include "common/terminal.h"
 
+#include "common/option_names.h"
 #include "os_descriptor.h"
 
 #include <stdarg.h>
@@ -76,9 +77,9 @@ static void P2P_PRINTF(4, 0) finish_line(FILE *out, int column, int indent, cons
 
     vsnprintf(text, sizeof text, format, args);
     if (isatty(fileno(out)))
-        terminal_wrap(out, column, indent, text);
+        terminal_wrap(out, column, indent, with_options(text).s);
     else
-        fprintf(out, "%s\n", text);
+        fprintf(out, "%s\n", with_options(text).s);
 }
 
 void

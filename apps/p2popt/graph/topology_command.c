@@ -2,6 +2,7 @@
 #include "commands.h"
 #include "common/digits.h"
 #include "common/json_output.h"
+#include "common/option_names.h"
 #include "common/terminal.h"
 #include "graph/topology_attackers.h"
 #include "graph/topology_draw.h"
@@ -183,7 +184,7 @@ convert(const arguments *a, const char *path)
     if (st != P2P_OK)
         return fail(st);
     if (p2p_topology_notice(t)[0] != '\0')
-        fprintf(stderr, "p2popt topology: %s: %s\n", path, p2p_topology_notice(t));
+        fprintf(stderr, "p2popt topology: %s: %s\n", path, with_options(p2p_topology_notice(t)).s);
     status = write_topology(t, a);
     p2p_topology_destroy(&t);
     return status;
@@ -200,12 +201,12 @@ check(const arguments *a, const char *path)
     int tolerates = 1;
 
     if (p2p_topology_read(&t, path, a->mixing, a->largest) != P2P_OK) {
-        fprintf(stderr, "p2popt topology: %s\n", p2p_last_error());
+        fprintf(stderr, "p2popt topology: %s\n", with_options(p2p_last_error()).s);
         return EXIT_RUN;
     }
     notice = p2p_topology_notice(t);
     printf("%s: correct: nodes %zu, edges %zu, mixing %s%s%s\n", path, p2p_topology_size(t), p2p_topology_edges(t),
-           p2p_topology_mixing(t), notice[0] ? "; " : "", notice);
+           p2p_topology_mixing(t), notice[0] ? "; " : "", with_options(notice).s);
     if (a->attackers > 0 && (status = attackers_check(t, a->attackers, &tolerates)) != P2P_OK) {
         command_failure(&topology_command, status);
         tolerates = 0;
@@ -284,7 +285,7 @@ print_json(const p2p_topology *t, const p2p_topology_figures *f)
                        "degree_max", (json_int_t)f->degree_max, "degree_mean", f->degree_mean, "diameter",
                        (json_int_t)f->diameter, "diameter_exact", f->diameter_exact, "lambda_2", f->lambda_2,
                        "lambda_n", f->lambda_n, "gap", f->gap, "beta", f->beta, "modulus", modulus(t, f), "hash",
-                       hash, "notice", p2p_topology_notice(t), "rounds", rounds_of(t));
+                       hash, "notice", with_options(p2p_topology_notice(t)).s, "rounds", rounds_of(t));
     json_print(object, JSON_COMPACT);
 }
 

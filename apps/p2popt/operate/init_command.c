@@ -3,6 +3,7 @@
 #include "common/certificate.h"
 #include "common/link_list.h"
 #include "common/method_choice.h"
+#include "common/option_names.h"
 #include "common/output_file.h"
 #include "common/own_tables.h"
 #include "common/plugin_arguments.h"
@@ -127,7 +128,7 @@ print_warning(void *user, int level, size_t rank, const char *line)
     (void)user;
     (void)rank;
     if (level <= 1)
-        fprintf(stderr, "p2popt init: warning: %s\n", line);
+        fprintf(stderr, "p2popt init: warning: %s\n", with_options(line).s);
 }
 
 /* Only the role of a node depends on its rank. The first and the last node cover a root and a worker. */

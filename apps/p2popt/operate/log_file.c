@@ -1,5 +1,6 @@
 #include "operate/log_file.h"
 
+#include "common/option_names.h"
 #include "common/signals.h"
 
 #include <errno.h>
@@ -57,7 +58,7 @@ log_file_failure(const char *name, const char *message)
 
     if (file == NULL)
         return;
-    fprintf(stderr, "%sp2popt %s: %s\n", log_file_time(time), name, message);
+    fprintf(stderr, "%sp2popt %s: %s\n", log_file_time(time), name, with_options(message).s);
     fflush(stderr);
     dup2(before, STDERR_FILENO);
     file = NULL;

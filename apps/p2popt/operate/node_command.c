@@ -5,6 +5,7 @@
 #include "common/certificate.h"
 #include "common/data_file.h"
 #include "common/json_output.h"
+#include "common/option_names.h"
 #include "common/output_file.h"
 #include "common/progress.h"
 #include "common/signals.h"
@@ -226,7 +227,7 @@ on_log(void *user, int level, size_t rank, const char *line)
         report_pipe_log(run->request->report_fd, level, line);
     else
         fprintf(stderr, "%s%s: %s: %s\n", log_file_time(time), p2p_swarm_label(run->swarm, rank).s,
-                log_level_name(level), line);
+                log_level_name(level), with_options(line).s);
 }
 
 /* For p2popt status at another machine. */

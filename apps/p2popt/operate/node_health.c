@@ -1,6 +1,7 @@
 #include "operate/node_health.h"
 
 #include "common/json_output.h"
+#include "common/option_names.h"
 #include "os_memory.h"
 #include "run/site_work.h"
 
@@ -54,10 +55,10 @@ neighbour_json(const p2p_neighbour *n, const p2p_swarm *swarm)
     json_t *object =
         json_pack("{s:I, s:s, s:I, s:o, s:o, s:I, s:I, s:o, s:o, s:I, s:I, s:o}", "rank", (json_int_t)n->rank,
                   "state", p2p_neighbour_state_name(n->state), "since_round", (json_int_t)n->since_round, "seconds",
-                  json_number(n->seconds), "why", json_text(n->why), "bytes_out", (json_int_t)n->bytes_out,
-                  "bytes_in", (json_int_t)n->bytes_in, "bits_per_second_out", json_number(n->rate_out),
-                  "bits_per_second_in", json_number(n->rate_in), "resyncs", (json_int_t)n->resyncs, "bad_messages",
-                  (json_int_t)n->bad, "deadline", json_number(n->deadline));
+                  json_number(n->seconds), "why", json_text(with_options(n->why).s), "bytes_out",
+                  (json_int_t)n->bytes_out, "bytes_in", (json_int_t)n->bytes_in, "bits_per_second_out",
+                  json_number(n->rate_out), "bits_per_second_in", json_number(n->rate_in), "resyncs",
+                  (json_int_t)n->resyncs, "bad_messages", (json_int_t)n->bad, "deadline", json_number(n->deadline));
 
     add_name(object, swarm, n->rank);
     add_share(object, &n->use);

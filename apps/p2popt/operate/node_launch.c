@@ -1,5 +1,6 @@
 #include "operate/node_launch.h"
 
+#include "common/option_names.h"
 #include "common/own_tables.h"
 #include "common/terminal.h"
 #include "os_process.h"
@@ -239,7 +240,7 @@ print_warning(void *user, int level, size_t rank, const char *line)
 {
     (void)user;
     (void)level;
-    fprintf(stderr, "p2popt node: rank %zu: %s\n", rank, line);
+    fprintf(stderr, "p2popt node: rank %zu: %s\n", rank, with_options(line).s);
 }
 
 /* The choices of rank 0 may add options to a spec, and replace auto. */

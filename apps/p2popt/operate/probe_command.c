@@ -4,6 +4,7 @@
  */
 #include "commands.h"
 #include "common/json_output.h"
+#include "common/option_names.h"
 #include "common/plugin_arguments.h"
 #include "common/progress.h"
 #include "common/swarm_part.h"
@@ -131,7 +132,7 @@ on_log(void *user, int level, size_t rank, const char *line)
 {
     (void)user;
     if (level <= 1)
-        fprintf(stderr, "node %zu: warning: %s\n", rank, line);
+        fprintf(stderr, "node %zu: warning: %s\n", rank, with_options(line).s);
 }
 
 /* The timeouts are long, because a slow link must be measured and not left out. */

@@ -5,6 +5,7 @@
 #include "common/known_optimum.h"
 #include "common/local_objective.h"
 #include "common/monotonic.h"
+#include "common/option_names.h"
 #include "common/progress.h"
 #include "common/signals.h"
 #include "common/swarm_part.h"
@@ -80,7 +81,7 @@ static void
 print_line(const char *what, size_t rank, const char *line)
 {
     progress_clear();
-    fprintf(stderr, "node %zu: %s%s\n", rank, what, line);
+    fprintf(stderr, "node %zu: %s%s\n", rank, what, with_options(line).s);
 }
 
 static void

@@ -2,6 +2,7 @@
 
 #include "common/digits.h"
 #include "common/json_output.h"
+#include "common/option_names.h"
 #include "common/terminal.h"
 
 #include <float.h>
@@ -163,7 +164,8 @@ run_print_json(const run_outcome *o)
         json_object_set_new(object, keys[i], json_text(p2p_swarm_get(o->swarm, keys[i])));
     json_object_set_new(object, "seed", json_integer(strtoll(p2p_swarm_get(o->swarm, "seed"), NULL, 10)));
     json_object_set_new(object, "transport", json_string(o->transport));
-    json_object_set_new(object, "choice", o->choice[0] != '\0' ? json_string(o->choice) : json_null());
+    json_object_set_new(object, "choice",
+                        o->choice[0] != '\0' ? json_string(with_options(o->choice).s) : json_null());
     json_object_set_new(object, "parameters", json_string(o->parameters));
     json_object_set_new(object, "nodes", json_integer((json_int_t)o->nodes));
     json_object_set_new(object, "weights", site_weights_json(o->weights));

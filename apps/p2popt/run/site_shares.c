@@ -40,6 +40,8 @@ is_shown(const site_shares *self, size_t k)
 static void
 print_table(const site_shares *self, FILE *out)
 {
+    p2p_spec rule;
+
     fprintf(out, "%6s %9s %9s %9s %9s\n", "site", "weight", "share", "clipped", "rejected");
     for (size_t k = 0; k < self->count; k++) {
         const p2p_site_share *s = &self->of[k];
@@ -59,14 +61,14 @@ print_table(const site_shares *self, FILE *out)
     if (self->count > ROWS_MOST)
         fprintf(out, "the other %zu sites have kept more of their weight; --json lists all\n",
                 self->count - ROWS_MOST);
-    if (strcmp(p2p_swarm_spec(self->swarm, "aggregator")->row->name, "cgc") == 0)
+    if (p2p_spec_parse("aggregator", self->aggregator, &rule) == P2P_OK && strcmp(rule.row->name, "cgc") == 0)
         fputs("cgc always clips the f longest vectors, even if all sites are honest\n", out);
 }
 
 void
 site_shares_print(const site_shares *self, FILE *out)
 {
-    const int robust = (p2p_swarm_spec(self->swarm, "aggregator")->traits & P2P_SPEC_ROBUST) != 0;
+    const int robust = (p2p_spec_traits("aggregator", self->aggregator) & P2P_SPEC_ROBUST) != 0;
 
     if (robust || self->attack != NULL)
         print_heading(self, out);

@@ -1,5 +1,6 @@
 #include "tune/tune_trial.h"
 
+#include "common/option_names.h"
 #include "common/signals.h"
 
 #include <math.h>
@@ -111,7 +112,7 @@ on_log(void *user, int level, size_t rank, const char *line)
     watch *self = user;
 
     if (level == 1 && !self->decided && !self->goal->byzantine[rank] && self->trial->message.s[0] == '\0')
-        self->trial->message = text_from(line);
+        self->trial->message = text_from(with_options(line).s);
 }
 
 /* The trials share the shards, so the data are read only once. */
@@ -176,7 +177,7 @@ tune_trial_run(tune_trial *self, const tune_request *request, const tune_goal *g
     *self = (tune_trial){ .choice = self->choice, .measure = NAN, .seconds = NAN, .bits = NAN };
     if (st == P2P_OK && (st = simulate(&w)) != P2P_OK && !w.decided) {
         self->end = end_of_error(st);
-        self->message = text_from(p2p_last_error());
+        self->message = text_from(with_options(p2p_last_error()).s);
     }
     p2p_monitor_destroy(&w.monitor);
     return st == P2P_ENOMEM ? st : P2P_OK;

@@ -2,6 +2,7 @@
 
 #include "common/json_output.h"
 #include "common/monotonic.h"
+#include "common/option_names.h"
 #include "common/plot.h"
 #include "operate/log_level.h"
 #include "web/share_view.h"
@@ -220,9 +221,9 @@ dashboard_log(dashboard *self, int level, size_t rank, const char *line)
 {
     if (!enter(self))
         return;
-    json_t *entry =
-        json_pack("{s:I, s:s, s:o, s:o}", "time", (json_int_t)time(NULL), "level", log_level_name(level), "rank",
-                  rank == NO_RANK ? json_null() : json_integer((json_int_t)rank), "text", json_text(line));
+    json_t *entry = json_pack("{s:I, s:s, s:o, s:o}", "time", (json_int_t)time(NULL), "level", log_level_name(level),
+                              "rank", rank == NO_RANK ? json_null() : json_integer((json_int_t)rank), "text",
+                              json_text(with_options(line).s));
 
     self->lines += json_array_append_new(self->log, entry) == 0;
     if (json_array_size(self->log) > LINES_MOST)

@@ -290,7 +290,7 @@ check_members(const p2pi_machine *self)
             return P2P_OK;
     return p2p_fail(P2P_EINVAL,
                     "node %zu has no key, and a run cannot begin without it: delete its entry, or set min-nodes. "
-                    "A site can join later by p2popt invite --into",
+                    "A site can join later by an invitation with `previous`",
                     node->layout->removed);
 }
 

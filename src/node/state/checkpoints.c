@@ -171,7 +171,7 @@ advise(const p2pi_checkpoints *self)
     if (self->whole > 0 && self->whole < self->last)
         snprintf(with_all, sizeof with_all, ", the last complete checkpoint is of round %u", self->whole);
     p2pi_node_log(self->node, 1,
-                  "its newest checkpoint is of round %u%s: the run can continue with --resume, a failed node on any "
+                  "its newest checkpoint is of round %u%s: the run can continue with `resume`, a failed node on any "
                   "machine that has its file",
                   self->last, with_all);
 }
@@ -267,7 +267,7 @@ p2pi_checkpoints_check_unused(const p2pi_checkpoints *self)
     for (size_t i = 0; self != NULL && i < FILES; i++)
         if (access(self->path[i], F_OK) == 0)
             return p2p_fail(P2P_EREFUSED,
-                            "%.*s: has checkpoints of an earlier run: continue from them with --resume, or name "
+                            "%.*s: has checkpoints of an earlier run: continue from them with `resume`, or name "
                             "another folder, or remove this one",
                             (int)(strrchr(self->path[i], '/') - self->path[i]), self->path[i]);
     return P2P_OK;

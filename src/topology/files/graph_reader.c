@@ -143,7 +143,7 @@ p2pi_graph_edge(p2pi_graph_reader *self, uint32_t u, uint32_t v, p2pi_span weigh
 
     self->ignored |= !self->weighted && weight.len > 0 && w != 1;
     if (self->weighted && weight.len == 0)
-        p2pi_graph_fail(self, "the edge has no weight; expected a weight for each edge, or --mixing metropolis");
+        p2pi_graph_fail(self, "the edge has no weight; expected a weight for each edge, or `mixing` metropolis");
     else if (self->weighted && (isnan(w) || (u != v && w <= 0)))
         p2pi_graph_fail(self, "weight \"%.*s\": expected a number%s", P2PI_SHOWN(weight), u != v ? " above 0" : "");
     if (self->status == P2P_OK)
@@ -250,7 +250,7 @@ p2pi_graph_finish(p2pi_graph_reader *self)
     if (self->ignored && self->out->partial)
         p2pi_edges_note(self->out, "weights of a file ignored (a first line \"# u v w_uv\" keeps them)");
     else if (self->ignored && self->out->wanted == P2PI_MIXING_WEIGHTS)
-        p2pi_edges_note(self->out, "weights of the file replaced by --mixing metropolis (--mixing file keeps them)");
+        p2pi_edges_note(self->out, "weights of the file replaced by `mixing` metropolis (`mixing` file keeps them)");
     self->out->drop_loops = !self->weighted;
     for (size_t i = 0; i < self->count; i++) {
         free(self->nodes[i].id);

@@ -350,7 +350,7 @@ try_bind(zmq_link *self, const char *endpoint)
     error = zmq_errno();
     return p2p_fail(error == EADDRNOTAVAIL && p2pi_host_is_named(endpoint) ? P2P_ETIMEDOUT : P2P_EIO,
                     "%s cannot be bound: %s%s", endpoint, zmq_strerror(error),
-                    error == EADDRNOTAVAIL ? "; --listen names an address of this machine" : "");
+                    error == EADDRNOTAVAIL ? "; `listen` names an address of this machine" : "");
 }
 
 p2p_status

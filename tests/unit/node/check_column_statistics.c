@@ -342,7 +342,7 @@ START_TEST(a_site_with_a_rare_level_does_not_wait_long)
     start(0, 0);
     run_to(UINT32_MAX);
     ck_assert_double_lt(office.now, 11);
-    check_failure(0, "--allow-rare \"kind\"");
+    check_failure(0, "`allow_rare` \"kind\"");
 }
 END_TEST
 

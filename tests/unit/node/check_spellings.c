@@ -43,7 +43,7 @@ handshake_of(p2p_swarm *swarm)
 
     ck_ok(p2pi_sim_run_new(&run, &config, &ideal, NULL, NULL));
     m = p2pi_sim_run_machine(run, 0);
-    ck_ok(p2pi_fingerprint_take(&settings, &m->node, m->given.problem, m->given.data, 1));
+    ck_ok(p2pi_fingerprint_take(&settings, &m->node, m->loaded->problem, &m->loaded->marks, 1));
     p2pi_sim_run_destroy(&run);
     return settings.fingerprint;
 }
@@ -88,6 +88,15 @@ START_TEST(another_spelling_keeps_the_defaults_of_other_keys)
     ck_assert_str_eq(p2p_swarm_spec(s, "topology")->s, "complete");
     ck_assert_ptr_null(p2p_swarm_spec(s, "granularity"));
     p2p_swarm_destroy(&s);
+}
+END_TEST
+
+START_TEST(a_wrong_spec_has_no_traits_and_keeps_the_last_error)
+{
+    p2p_fail(P2P_EIO, "earlier");
+    ck_assert_uint_eq(p2p_spec_traits("aggregator", "medium"), 0);
+    ck_assert_str_eq(p2p_last_error(), "earlier");
+    ck_assert_uint_eq(p2p_spec_traits("aggregator", "nnm|mean"), P2P_SPEC_ROBUST);
 }
 END_TEST
 
@@ -139,6 +148,7 @@ spellings_suite(void)
     tcase_add_test(tc, another_spelling_keeps_the_masks);
     tcase_add_test(tc, another_spelling_keeps_the_defaults_of_other_keys);
     tcase_add_loop_test(tc, no_row_depends_on_a_colon_or_on_a_written_default, 0, P2P_FAMILY_COUNT);
+    tcase_add_test(tc, a_wrong_spec_has_no_traits_and_keeps_the_last_error);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -283,7 +283,7 @@ START_TEST(weights_are_used_only_on_request)
     p2p_topology *t = read_text("g.txt", with_weights[_i]);
 
     ck_assert(weight_of(t, 0, 1) == 0.5);
-    ck_assert_ptr_nonnull(strstr(p2p_topology_notice(t), "--mixing file keeps them"));
+    ck_assert_ptr_nonnull(strstr(p2p_topology_notice(t), "`mixing` file keeps them"));
     p2p_topology_destroy(&t);
     ck_ok(p2p_topology_read(&t, path_of("g.txt"), "file", 0));
     ck_assert(weight_of(t, 0, 1) == 0.25);
