@@ -28,7 +28,8 @@ is_optimum() {
 
 # One member is early, and runs its command in another directory.
 after_the_end() {
-    scene ended && first="--limits rows=85" second= && three --host "127.0.0.1:$(free_port)" && all_exit 0 1 2 &&
+    first="--limits rows=85 --web --allow-missing --log-level notice" second=
+    scene ended && three --host "127.0.0.1:$(free_port)" && all_exit 0 1 2 &&
         is_optimum 3 && code=$(sed -n 's/.*swarm code \([a-z2-7-]*\).*/\1/p' 0.log) || return 1
     start 1 . p2popt join --into 1/mine-model --yes && logs 1 "waiting for an invitation" &&
         start 0 0 p2popt invite --into mine-model --yes && guest 3 0 1 && exits 3 2 &&
@@ -36,6 +37,7 @@ after_the_end() {
     guest 3 0 2 --allow-unmasked && logs 0 "the member node 1 (site1) has agreed" &&
         start 2 2 p2popt join --into mine-model --yes && all_exit 0 1 2 3 && is_optimum 4 &&
         said 3/mine-model/swarm.yaml "previous: \"3:$code\"" && said 2.log "new site: node 3 (site3)" "the run is masked" &&
+        said 1.log "--web=127.0.0.1" "web page at" "--allow-missing --log-level notice" &&
         said 1.log "--limits rows=85" "the model to start from has 4 of the 4 features" &&
         pooled_fit 3 check 1/mine-model/earlier-1/coefficients.csv && test -f 1/mine-model/swarm-3.yaml
 }
