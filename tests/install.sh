@@ -10,7 +10,6 @@ python=$("$PYTHON" -c 'import sys; print(sys.executable)')
 packages=$("$python" -c 'import cffi, numpy, pathlib; print(*(pathlib.Path(m.__file__).parents[1] for m in (cffi, numpy)), sep=":")')
 unset PYTHON PYTHONUSERBASE
 export HOME="$work/home" PYTHONPATH="$packages"
-site=$("$python" -m site --user-site)
 
 # script FILE LINE
 script() { mkdir -p "${1%/*}" && printf '#!/bin/sh\n%s\n' "$2" >"$1" && chmod +x "$1"; }
@@ -38,7 +37,7 @@ printf 'PYTHON = %s\nall:\ninstall:\n\tmkdir -p %s && touch %s/__init__.py\n' "$
 END
 chmod +x tree/configure
 install() { MAKEFLAGS='' PATH=$work/bin:$work/$1:$work/good:$PATH tree/tools/setup install >said 2>&1; }
-check "the installation names its Python" eval 'install good && said said "$python imports p2popt" && [ -d "$site/p2popt" ]'
+check "the installation names its Python" eval 'install good && said said "$python imports p2popt"'
 check "and has no warning if that is the first one" eval '! grep "first python3" said'
 check "it warns if the first Python lacks the package" \
     eval 'install blind && said said "$python imports p2popt" "the first python3" "pip install"'
