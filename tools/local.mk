@@ -12,8 +12,6 @@ lint_flags = $(DEFS) -I. $(AM_CPPFLAGS) $(tool_cppflags) $(lint_folders:%=-I$(to
 lint:
 	@$(top_srcdir)/tools/lint '$(TIDY)' $(lint_flags)
 
-	%D%/checks.mk %D%/run-suite %D%/select-suites %D%/summary src/layers src/layer-exceptions .ci/run
-
 # The report of `make coverage` has its own build, in the folder coverage.
 EXTRA_DIST += %D%/coverage %D%/coverage.awk
 .PHONY: coverage
