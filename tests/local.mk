@@ -27,7 +27,7 @@ test-programs: all-am $(check_LTLIBRARIES) $(check_PROGRAMS) $(check_SCRIPTS)
 
 # `make check` has two parts. The quick suites are those of `tools/setup check`. They use only its packages, and need
 # five minutes on two cores, with their compilation. The slowest come first. All other suites are long.
-quick = cli python node method readme transports golden api base aggregate compress data meeting model_file problems \
+quick = python cli api method readme transports golden base aggregate compress data meeting model_file problems \
 	solve statistics tool topology transport wire three_sites examples linking symbols
 .PHONY: check-quick check-long
 check-quick: all-am
