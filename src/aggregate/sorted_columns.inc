@@ -50,8 +50,20 @@ FN(sorted_group)(size_t count, const REAL *const *row, REAL *block)
         break;
         GROUP_OF(1)
         GROUP_OF(2)
-        GROUP_OF(3) GROUP_OF(4) GROUP_OF(5) GROUP_OF(6) GROUP_OF(7) GROUP_OF(8) GROUP_OF(9) GROUP_OF(10) GROUP_OF(11)
-            GROUP_OF(12) GROUP_OF(13) GROUP_OF(14) GROUP_OF(15) GROUP_OF(16)
+        GROUP_OF(3)
+        GROUP_OF(4)
+        GROUP_OF(5)
+        GROUP_OF(6)
+        GROUP_OF(7)
+        GROUP_OF(8)
+        GROUP_OF(9)
+        GROUP_OF(10)
+        GROUP_OF(11)
+        GROUP_OF(12)
+        GROUP_OF(13)
+        GROUP_OF(14)
+        GROUP_OF(15)
+        GROUP_OF(16)
 #undef GROUP_OF
     }
 }

@@ -62,9 +62,12 @@ static const char *const settings[][2] = {
 static void
 replace_all(char *text, const char *setting, const char *option)
 {
-    for (char *at = text; (at = strstr(at, setting)) != NULL; at += strlen(option)) {
-        memmove(at + strlen(option), at + strlen(setting), strlen(at + strlen(setting)) + 1);
-        memcpy(at, option, strlen(option));
+    const size_t before = strlen(setting), after = strlen(option);
+
+    for (char *at = text; (at = strstr(at, setting)) != NULL; at += after) {
+        memmove(at + after, at + before, strlen(at + before) + 1);
+        for (size_t i = 0; i < after; i++)
+            at[i] = option[i];
     }
 }
 
