@@ -39,6 +39,15 @@ mkdir taken && echo mine >taken/graph-0.txt
 prepare() { "$P2POPT" init --nodes 3 --topology file:net.txt --problem quadratic "$@" 2>said; }
 check "a copy replaces no file" eval '! prepare --output taken && said said "--force" && [ "$(ls taken)" = graph-0.txt ]'
 check "unless --force is given" eval 'prepare --output taken --force && cmp net.txt taken/graph-0.txt'
+printf '0 1 0.25\n1 2 0.5\n' >weights.txt
+keeps_its_input() {
+    cp weights.txt taken/graph-0.txt && prepare --output taken --force --mixing file:taken/graph-0.txt &&
+        cmp net.txt taken/graph-0.txt && cmp weights.txt taken/graph-1.txt
+}
+check "a file is copied before another copy replaces it" keeps_its_input
+mkdir second && echo mine >second/graph-1.txt
+check "a refused copy leaves no other one" \
+    eval '! prepare --output second --mixing file:weights.txt && [ "$(ls second)" = graph-1.txt ]'
 mv taken a,b
 check "a folder that does not fit into a spec is named" \
     eval '! "$P2POPT" node --swarm a,b/swarm.yaml --certificate a,b/node-0.cert_secret 2>said && said said "without a comma"'

@@ -176,17 +176,18 @@ check_all(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 
 typedef struct {
     const char *folder;
+    output_file *files;
     unsigned count;
 } graph_copies;
 
 /* The copy keeps the suffix, which can decide the format. A name without a file is that of an installed topology. */
 static p2p_status
-copy_graph(void *user, p2p_text *path)
+begin_copy(void *user, p2p_text *path)
 {
     graph_copies *copies = user;
     const char *suffix = strrchr(path->s, '.');
     FILE *from = fopen(path->s, "rb");
-    output_file copy;
+    output_file *copy = &copies->files[copies->count];
     p2p_text name;
     p2p_status st;
 
@@ -194,19 +195,35 @@ copy_graph(void *user, p2p_text *path)
         return P2P_OK;
     snprintf(name.s, sizeof name.s, "graph-%u%.32s", copies->count++,
              suffix != NULL && strchr(suffix, '/') == NULL ? suffix : "");
-    if ((st = output_begin(&copy, copies->folder, name.s)) == P2P_OK) {
+    if ((st = output_begin(copy, copies->folder, name.s)) == P2P_OK) {
         for (int byte; (byte = getc(from)) != EOF;)
-            putc(byte, copy.stream);
+            putc(byte, copy->stream);
         if (ferror(from))
             st = p2p_fail(P2P_EIO, "%s: cannot be read: %s", path->s, strerror(errno));
-        else if (!command_is_forced() && access(copy.path, F_OK) == 0)
-            st = p2p_fail(P2P_EIO, "%s: %s; --force replaces it", copy.path, strerror(EEXIST));
-        else
-            st = output_commit(&copy);
-        output_abandon(&copy);
+        else if (!command_is_forced() && access(copy->path, F_OK) == 0)
+            st = p2p_fail(P2P_EIO, "%s: %s; --force replaces it", copy->path, strerror(EEXIST));
     }
     fclose(from);
     *path = name;
+    return st;
+}
+
+/* A copy may replace the source of another one, so all files are read first. Two specs name fewer than P2P_TEXT_MAX. */
+static p2p_status
+copy_graphs(p2p_swarm *swarm, const char *folder)
+{
+    graph_copies copies = { folder, calloc(P2P_TEXT_MAX, sizeof *copies.files), 0 };
+    p2p_status st;
+
+    if (copies.files == NULL)
+        return p2p_fail(P2P_ENOMEM, "%s: no memory for the graph files", folder);
+    st = p2p_swarm_map_paths(swarm, begin_copy, &copies);
+    for (unsigned i = 0; i < copies.count; i++) {
+        if (st == P2P_OK)
+            st = output_commit(&copies.files[i]);
+        output_abandon(&copies.files[i]);
+    }
+    free(copies.files);
     return st;
 }
 
@@ -224,7 +241,7 @@ write_all(const init_request *p, p2p_swarm *swarm, const p2p_identity *identitie
         return p2p_fail(P2P_EIO, "%s: %s; --force replaces it", path, strerror(EEXIST));
     if (makes_keys(p, swarm) && (st = write_certificates(p, identities)) != P2P_OK)
         return st;
-    if ((st = p2p_swarm_map_paths(swarm, copy_graph, &(graph_copies){ .folder = p->output })) == P2P_OK)
+    if ((st = copy_graphs(swarm, p->output)) == P2P_OK)
         st = p2p_swarm_write(swarm, path);
     if (st != P2P_OK && makes_keys(p, swarm) && !command_is_forced())
         remove_certificates(p, p->nodes);
