@@ -113,4 +113,5 @@ signals_shield(sigset_t *mask)
     sigemptyset(mask);
     sigaddset(mask, SIGINT);
     sigaddset(mask, SIGTERM);
+    sigaddset(mask, SIGHUP);
 }

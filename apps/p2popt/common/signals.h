@@ -35,7 +35,7 @@ void signals_die(int number);
 void signals_block(sigset_t *before);
 void signals_restore(const sigset_t *before);
 
-/** Get the mask of a child that only its parent stops. SIGTERM waits for its handler, and Ctrl-C never reaches it. */
+/** Get the mask of a child that only its parent stops. SIGTERM waits for its handler. SIGINT and SIGHUP stay blocked. */
 void signals_shield(sigset_t *mask);
 
 #endif

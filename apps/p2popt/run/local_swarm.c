@@ -226,7 +226,7 @@ open_descriptors(child *c, int *fds)
     return c->swarm->secured ? write_key(c, &fds[KEY_FD]) : P2P_OK;
 }
 
-/* Ctrl-C also reaches this process, which then stops all nodes after the same round. */
+/* Ctrl-C and a hangup also reach this process, which then stops all nodes after the same round. */
 static p2p_status
 start_node(child *c)
 {
