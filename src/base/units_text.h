@@ -1,4 +1,4 @@
-/* The parser of p2popt/units.h for callers that write their own message. */
+/* The parser of p2popt/unstable/units.h for callers that write their own message. */
 #ifndef P2PI_UNITS_TEXT_H
 #define P2PI_UNITS_TEXT_H
 

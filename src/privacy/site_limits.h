@@ -1,4 +1,4 @@
-/* The limits that a site sets for its own table. p2popt/privacy.h defines them, and doc/SECURITY.md has the reasons. */
+/* The limits of a site for its table. p2popt/unstable/privacy.h defines them, and doc/SECURITY.md has the reasons. */
 #ifndef P2PI_SITE_LIMITS_H
 #define P2PI_SITE_LIMITS_H
 
