@@ -20,10 +20,11 @@ def _load() -> Any:
         library = ffi.dlopen(path)
     except OSError as error:
         raise ImportError(f"{error}. Install libp2popt, or set P2POPT_LIBRARY to its file") from None
-    found = ffi.string(library.p2p_version()).decode()
-    needed = (library.P2P_VERSION_NUMBER // 10000, library.P2P_VERSION_NUMBER // 100 % 100)
-    if tuple(map(int, found.split(".")[:2])) < needed:
-        raise ImportError(f"{path} has version {found}: expected at least {needed[0]}.{needed[1]}")
+    # Any release may change the unstable functions and their structs.
+    found, number = ffi.string(library.p2p_version()).decode(), library.P2P_VERSION_NUMBER
+    needed = f"{number // 10000}.{number // 100 % 100}.{number % 100}"
+    if found != needed:
+        raise ImportError(f"{path} has version {found}: expected {needed}, the version of the Python package")
     return library
 
 
