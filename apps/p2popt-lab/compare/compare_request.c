@@ -87,16 +87,6 @@ add_option(const reader *r, const char *name, const char *value)
     self->options[self->option_count++] = (compare_option){ name, value };
 }
 
-static const char *
-name_of(int opt)
-{
-    const command_option *row = compare_options;
-
-    while (row->code != opt)
-        row++;
-    return row->name;
-}
-
 static void
 add_method(const reader *r)
 {
@@ -118,14 +108,15 @@ describe_method(reader *r, int opt)
     const char **field = opt == OPTION_AS ? &m->label : spec;
 
     if (*field != NULL || field == &r->shared.label)
-        exit(command_usage_error(r->command, "--%s %s: expected its own --method before it", name_of(opt), optarg));
+        exit(command_usage_error(r->command, "--%s %s: expected its own --method before it",
+                                 command_row_of(r->command, opt)->name, optarg));
     *field = optarg;
 }
 
 static size_t
 number_of(const reader *r, int opt, long long least, long long most)
 {
-    return (size_t)command_integer(r->command, name_of(opt), optarg, least, most);
+    return (size_t)command_integer(r->command, command_row_of(r->command, opt)->name, optarg, least, most);
 }
 
 static void
@@ -156,7 +147,7 @@ take_option(reader *r, int opt)
     else if (opt == OPTION_QUIET)
         progress_quiet();
     else
-        add_option(r, name_of(opt), optarg);
+        add_option(r, command_row_of(r->command, opt)->name, optarg);
 }
 
 void

@@ -245,23 +245,14 @@ static const command_option options[] = {
     { NULL, 0, NULL, NULL },
 };
 
-static int
-is_normal(const char *word)
-{
-    if (strcmp(word, "normal") != 0 && strcmp(word, "simulated") != 0)
-        exit(command_unknown_word(&gof_command, "--pvalue ", word, "simulated or normal"));
-    return word[0] == 'n';
-}
-
 /* An option on the users and the nodes of a single test. */
 static void
 take_input(fit *f, int opt)
 {
     const command *self = &gof_command;
 
-    for (const command_option *o = options; o < options + sizeof options / sizeof *options; o++)
-        if (o->code == opt && opt != OPTION_SEED)
-            f->needless = o->name;
+    if (opt != OPTION_SEED)
+        f->needless = command_row_of(self, opt)->name;
     switch (opt) {
     case OPTION_COLUMN:
         f->column = optarg;
@@ -311,7 +302,7 @@ take(fit *f, int opt)
         f->test.rounds = (unsigned)command_integer(self, "rounds", optarg, 1, GOF_ROUNDS_MAX);
         break;
     case OPTION_PVALUE:
-        f->test.normal = is_normal(optarg);
+        f->test.normal = command_choice(self, opt, optarg) == 1;
         break;
     case OPTION_ALTERNATIVE:
         f->experiment.alternative = optarg;

@@ -125,21 +125,11 @@ share(const char *text)
     return value;
 }
 
-static step_pattern
-pattern(const char *name)
-{
-    if (strcmp(name, "gossip") == 0)
-        return STEP_GOSSIP;
-    if (strcmp(name, "all-reduce") == 0)
-        return STEP_ALL_REDUCE;
-    if (strcmp(name, "hub") != 0)
-        exit(command_unknown_word(&plan_command, "--pattern ", name, "gossip, all-reduce or hub"));
-    return STEP_HUB;
-}
-
 static void
 take(planning *p, int opt)
 {
+    static const step_pattern patterns[] = { STEP_GOSSIP, STEP_ALL_REDUCE, STEP_HUB };
+
     switch (opt) {
     case OPTION_MODEL:
         p->model = optarg;
@@ -148,7 +138,7 @@ take(planning *p, int opt)
         p->net.nodes = (size_t)command_integer(&plan_command, "nodes", optarg, 1, 1000000);
         break;
     case OPTION_PATTERN:
-        p->pattern = pattern(optarg);
+        p->pattern = patterns[command_choice(&plan_command, opt, optarg)];
         break;
     case OPTION_DEGREE:
         p->net.degree = (size_t)command_integer(&plan_command, "degree", optarg, 1, 1000000);
@@ -160,7 +150,7 @@ take(planning *p, int opt)
         p->net.latency = command_quantity(&plan_command, "latency", P2P_TIME, optarg, 0, 86400);
         break;
     case OPTION_DTYPE:
-        p->type = command_dtype(&plan_command, optarg);
+        p->type = command_choice(&plan_command, opt, optarg) == 0 ? P2P_F32 : P2P_F64;
         break;
     case OPTION_TARGET:
         p->target = share(optarg);

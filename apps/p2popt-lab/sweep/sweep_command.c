@@ -116,18 +116,6 @@ take(sweep *s, p2p_swarm *checked, int opt)
         command_integer(&self, "nodes", optarg, 1, 10000000);
         add_value(s, "nodes", optarg);
         break;
-    case OPTION_TRANSPORT:
-        add_value(s, "transport", optarg);
-        break;
-    case OPTION_LR:
-        add_value(s, "lr", optarg);
-        break;
-    case OPTION_OPTIMUM:
-        add_value(s, "optimum", optarg);
-        break;
-    case OPTION_BYZANTINE:
-        add_value(s, "byzantine", optarg);
-        break;
     case OPTION_RATIO:
         if (s->ratios == VALUES_MOST)
             exit(command_usage_error(&self, "--ratio: expected at most %d values", VALUES_MOST));
@@ -141,8 +129,9 @@ take(sweep *s, p2p_swarm *checked, int opt)
         progress_quiet();
         break;
     default:
-        swarm_arguments_take(&self, checked, opt, optarg);
-        add_value(s, swarm_arguments_key(opt), optarg);
+        if (swarm_arguments_is_key(opt))
+            swarm_arguments_take(&self, checked, opt, optarg);
+        add_value(s, command_row_of(&self, opt)->name, optarg);
     }
 }
 

@@ -245,15 +245,6 @@ modes_of(int opt)
     }
 }
 
-static const char *
-checked_kind(const char *kind)
-{
-    for (const char *const *k = compress_vector_kinds; *k != NULL; k++)
-        if (strcmp(*k, kind) == 0)
-            return *k;
-    exit(command_unknown_word(&compress_command, "--generate ", kind, "gauss, heavy, sparse or equal"));
-}
-
 static double
 checked_scale(const char *text)
 {
@@ -276,7 +267,7 @@ take_source(compress_source *source, int opt)
     if (opt == OPTION_VECTOR)
         source->path = optarg;
     else if (opt == OPTION_GENERATE)
-        source->generate = checked_kind(optarg);
+        source->generate = compress_vector_kinds[command_choice(&compress_command, opt, optarg)];
     else if (opt == OPTION_DIM)
         source->dim = (size_t)integer("dim", 1, UINT32_MAX);
     else if (opt == OPTION_PROBLEM)
@@ -284,7 +275,7 @@ take_source(compress_source *source, int opt)
     else if (opt == OPTION_DATA)
         source->data = optarg;
     else
-        source->type = command_dtype(&compress_command, optarg);
+        source->type = command_choice(&compress_command, opt, optarg) == 0 ? P2P_F32 : P2P_F64;
 }
 
 static void

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-const char *const compress_vector_kinds[] = { "gauss", "heavy", "sparse", "equal", NULL };
+const char *const compress_vector_kinds[] = { "gauss", "heavy", "sparse", "equal" };
 
 /* heavy: ratios of normals, cut at 1000; sparse: a normal in one of ten entries. u is uniform in [0, 1). */
 static double

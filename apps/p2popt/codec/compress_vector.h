@@ -15,7 +15,7 @@ typedef struct {
     int type;
 } compress_source;
 
-/** The words for `generate`, NULL behind the last. */
+/** The words for `generate`, in the order of the help. */
 extern const char *const compress_vector_kinds[];
 
 /** Read or make it; *out is for p2p_array_clear. P2P_EIO, P2P_EPARSE, P2P_EINVAL (a matrix), P2P_ENOMEM. */

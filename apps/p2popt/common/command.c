@@ -287,10 +287,35 @@ command_quantity(const command *self, const char *option, p2p_quantity kind, con
     return value;
 }
 
-p2p_dtype
-command_dtype(const command *self, const char *text)
+/* Write "a|b|c" as "a, b or c". */
+static void
+list_words(char *text, size_t cap, const char *words)
 {
-    if (strcmp(text, "f32") != 0 && strcmp(text, "f64") != 0)
-        exit(command_unknown_word(self, "--dtype ", text, "f32 or f64"));
-    return strcmp(text, "f32") == 0 ? P2P_F32 : P2P_F64;
+    const char *last = strrchr(words, '|');
+    size_t used = 0;
+
+    for (const char *at = words; at < last && used < cap; at += strcspn(at, "|") + 1)
+        used +=
+            (size_t)snprintf(text + used, cap - used, "%s%.*s", at > words ? ", " : "", (int)strcspn(at, "|"), at);
+    if (used < cap)
+        snprintf(text + used, cap - used, " or %s", last + 1);
+}
+
+int
+command_choice(const command *self, int code, const char *text)
+{
+    const command_option *row = command_row_of(self, code);
+    const char *word = row->argument;
+    char prefix[64], words[256];
+
+    for (int i = 0; *word != '\0'; i++) {
+        const size_t length = strcspn(word, "|");
+
+        if (strlen(text) == length && strncmp(text, word, length) == 0)
+            return i;
+        word += length + (word[length] == '|');
+    }
+    snprintf(prefix, sizeof prefix, "--%s ", row->name);
+    list_words(words, sizeof words, row->argument);
+    exit(command_unknown_word(self, prefix, text, words));
 }

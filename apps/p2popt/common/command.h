@@ -57,7 +57,7 @@ double command_number(const command *self, const char *option, const char *text,
 /** The same for a time, a size or a rate with an optional unit. The result and the bounds are in the base unit. */
 double command_quantity(const command *self, const char *option, p2p_quantity kind, const char *text, double low,
                         double high);
-/** The same for the argument of --dtype: f32 or f64. */
-p2p_dtype command_dtype(const command *self, const char *text);
+/** The same for an option whose row lists several words, as in "turns|blocks". Returns the index of the word. */
+int command_choice(const command *self, int code, const char *text);
 
 #endif

@@ -24,6 +24,16 @@ command_row(const command *self, size_t i)
     return i - own < sizeof everywhere / sizeof *everywhere ? &everywhere[i - own] : NULL;
 }
 
+const command_option *
+command_row_of(const command *self, int code)
+{
+    const command_option *row = self->options;
+
+    while (row->code != code)
+        row++;
+    return row;
+}
+
 int
 command_row_is_group(const command_option *row)
 {

@@ -56,6 +56,8 @@ enum { OPTION_HELP = 1000, OPTION_VERSION };
 
 /** Returns row i of the options of a command, which include --help and --version. Returns NULL after the last. */
 const command_option *command_row(const command *self, size_t i);
+/** Returns the option with this code, which the command must have. */
+const command_option *command_row_of(const command *self, int code);
 int command_row_is_group(const command_option *row);
 int command_row_needs_argument(const command_option *row);
 

@@ -39,10 +39,14 @@ enum {
     TAKES_BYZANTINE = 128
 };
 
+/* In the order of the words of --format. */
+typedef enum { AS_EDGES, AS_PLAIN, AS_DOT, AS_GRAPHML, AS_NPY, FORMATS } file_format;
+
 typedef struct {
     size_t nodes, attackers;
     uint64_t seed;
-    const char *mixing, *format, *output, *engine;
+    const char *mixing, *output, *engine;
+    file_format format; /* FORMATS: not given */
     int largest, as_json;
 } arguments;
 
@@ -64,14 +68,11 @@ fail(p2p_status status)
 
 /* ---- make, convert */
 
-typedef enum { AS_EDGES, AS_PLAIN, AS_DOT, AS_GRAPHML, AS_NPY, FORMATS } file_format;
-
-static const struct {
-    const char *name, *ending, *other_ending;
-} formats[FORMATS] = {
-    [AS_EDGES] = { "edges", ".edges", ".txt" }, [AS_PLAIN] = { "plain", NULL, NULL },
-    [AS_DOT] = { "dot", ".dot", ".gv" },        [AS_GRAPHML] = { "graphml", ".graphml", ".xml" },
-    [AS_NPY] = { "npy", ".npy", NULL },
+static const char *const endings[FORMATS][2] = {
+    [AS_EDGES] = { ".edges", ".txt" },
+    [AS_DOT] = { ".dot", ".gv" },
+    [AS_GRAPHML] = { ".graphml", ".xml" },
+    [AS_NPY] = { ".npy" },
 };
 
 static int
@@ -82,19 +83,14 @@ ends_with(const char *text, const char *ending)
     return m > 0 && n >= m && strcmp(text + n - m, ending) == 0;
 }
 
-/* The format asked for, else that of the output's ending, else an edge list. FORMATS: there is no such format. */
+/* The format asked for, else that of the output's ending, else an edge list. */
 static file_format
 format_of(const arguments *a)
 {
-    file_format f = AS_EDGES;
-
-    if (a->format != NULL) {
-        while (f < FORMATS && strcmp(a->format, formats[f].name) != 0)
-            f++;
-        return f;
-    }
-    for (; a->output != NULL && f < FORMATS; f++)
-        if (ends_with(a->output, formats[f].ending) || ends_with(a->output, formats[f].other_ending))
+    if (a->format != FORMATS)
+        return a->format;
+    for (file_format f = AS_EDGES; a->output != NULL && f < FORMATS; f++)
+        if (ends_with(a->output, endings[f][0]) || ends_with(a->output, endings[f][1]))
             return f;
     return AS_EDGES;
 }
@@ -388,15 +384,6 @@ takes_of(int opt)
     }
 }
 
-static const char *
-checked_engine(const char *name)
-{
-    for (const char *const *e = topology_draw_engines; *e != NULL; e++)
-        if (strcmp(*e, name) == 0)
-            return *e;
-    exit(command_unknown_word(&topology_command, "--engine ", name, "dot, neato, fdp, sfdp, circo or twopi"));
-}
-
 static void
 take(arguments *a, int opt)
 {
@@ -417,15 +404,14 @@ take(arguments *a, int opt)
         a->attackers = (size_t)command_integer(&topology_command, "byzantine", optarg, 1, ATTACKERS_MOST);
         break;
     case OPTION_FORMAT:
-        a->format = optarg;
-        if (format_of(a) == FORMATS)
-            exit(command_unknown_word(&topology_command, "--format ", optarg, "edges, plain, dot, graphml or npy"));
+        a->format = (file_format)command_choice(&topology_command, opt, optarg);
         break;
     case OPTION_OUTPUT:
         a->output = optarg;
         break;
     case OPTION_ENGINE:
-        a->engine = checked_engine(optarg);
+        command_choice(&topology_command, opt, optarg);
+        a->engine = optarg;
         break;
     case OPTION_JSON:
         a->as_json = 1;
@@ -445,7 +431,7 @@ refuse_others(const verb *v, unsigned given)
 static int
 run(int argc, char **argv)
 {
-    arguments a = { .seed = 1 };
+    arguments a = { .seed = 1, .format = FORMATS };
     int opt, status = EXIT_OK, result;
     unsigned given = 0;
     const verb *v;

@@ -8,8 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *const topology_draw_engines[] = { "dot", "neato", "fdp", "sfdp", "circo", "twopi", NULL };
-
 static const char *const formats[] = { "svg", "png", "pdf" };
 
 /* "-Tsvg" for a path that ends with .svg; NULL if the format is not one of those above. */

@@ -4,13 +4,10 @@
 
 #include <p2popt/unstable/all.h>
 
-/** Layout programs that may be asked for, ended by NULL. */
-extern const char *const topology_draw_engines[];
-
 /**
  * Write a picture; the file appears whole or not at all.
  *
- * @param engine one of topology_draw_engines, run without a shell; it gets DOT on its standard input.
+ * @param engine a layout program. It runs without a shell, and gets DOT on its standard input.
  * @param path   ends with .svg, .png or .pdf: the format.
  * @return P2P_OK; P2P_EINVAL another ending; P2P_EIO the program is not installed or failed, or the file cannot be
  *         written.

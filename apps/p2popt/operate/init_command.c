@@ -412,8 +412,7 @@ read_options(init_request *p, p2p_swarm *swarm, int argc, char **argv)
                 exit(command_usage_error(&self, "--site \"%s\": %s", optarg, p2p_last_error()));
             break;
         case OPTION_PLACEMENT:
-            if (!(p->hosts.blocks = strcmp(optarg, "blocks") == 0) && strcmp(optarg, "turns") != 0)
-                exit(command_unknown_word(&self, "--placement ", optarg, "turns or blocks"));
+            p->hosts.blocks = command_choice(&self, opt, optarg) == 1;
             break;
         case OPTION_PORT_BASE:
             p->hosts.port_base = (int)command_integer(&self, "port-base", optarg, 1, 65535);

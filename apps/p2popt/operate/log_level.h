@@ -1,11 +1,13 @@
-/* Names of the levels of p2p_log_fn. */
+/* Names of the levels of p2p_log_fn. The words of --log-level have the same order. */
 #ifndef LOG_LEVEL_H
 #define LOG_LEVEL_H
 
-#include "common/command.h"
+static inline const char *
+log_level_name(int level)
+{
+    static const char *const names[] = { "error", "warning", "notice", "debug" };
 
-/** The level of --log-level's argument, else a usage error and exit. */
-int log_level_of(const command *self, const char *text);
-const char *log_level_name(int level);
+    return names[level < 0 || level > 3 ? 3 : level];
+}
 
 #endif

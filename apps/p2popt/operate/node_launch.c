@@ -52,16 +52,6 @@ node_launch_close(node_launch *self)
     p2p_swarm_destroy(&self->swarm);
 }
 
-static const char *
-name_of(const command *cmd, int opt)
-{
-    const command_option *row = cmd->options;
-
-    while (row->code != opt)
-        row++;
-    return row->name;
-}
-
 int
 node_launch_take(node_launch *self, int opt, const char *argument)
 {
@@ -76,7 +66,7 @@ node_launch_take(node_launch *self, int opt, const char *argument)
     else if (!method_choice_take(&self->command, &self->choice, self->swarm, opt, argument))
         return 0;
     if (self->option == NULL)
-        self->option = name_of(&self->command, opt);
+        self->option = command_row_of(&self->command, opt)->name;
     return 1;
 }
 

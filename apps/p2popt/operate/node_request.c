@@ -1,6 +1,5 @@
 #include "operate/node_request.h"
 
-#include "operate/log_level.h"
 #include "run/failed_sites.h"
 
 #include <fcntl.h>
@@ -109,7 +108,7 @@ node_request_take(node_request *self, const command *cmd, int opt, const char *a
         self->report_every = (uint32_t)command_integer(cmd, "report-every", argument, 1, UINT32_MAX);
         return 1;
     case OPTION_NODE_LOG_LEVEL:
-        self->log_level = log_level_of(cmd, argument);
+        self->log_level = command_choice(cmd, opt, argument);
         return 1;
     case OPTION_NODE_LISTEN_FD:
         self->listen_fd = (int)command_integer(cmd, "listen-fd", argument, 3, 1 << 20);

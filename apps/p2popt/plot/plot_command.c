@@ -80,8 +80,7 @@ take_option(plot_request *r, int opt)
         r->axes.y = quantity_named('y', optarg, CURVE_GAP, CURVE_QUANTITIES);
         break;
     case OPTION_LOG:
-        if (*optarg == '\0' || (strstr("xy", optarg) == NULL && strcmp(optarg, "none") != 0))
-            exit(command_unknown_word(&plot_command, "--log ", optarg, "x, y, xy or none"));
+        command_choice(&plot_command, opt, optarg);
         r->axes.log = optarg;
         break;
     case OPTION_TITLE:
@@ -186,9 +185,9 @@ draw_paths(const plot_request *r, char **paths, int count)
 static p2p_status
 serve_paths(plot_request *r, char **paths, int count)
 {
-    for (const command_option *o = options; o->name != NULL; o++)
-        if (r->for_picture != 0 && o->code == r->for_picture)
-            return p2p_fail(P2P_EINVAL, "--%s applies only to a picture: leave it out, or leave out --web", o->name);
+    if (r->for_picture != 0)
+        return p2p_fail(P2P_EINVAL, "--%s applies only to a picture: leave it out, or leave out --web",
+                        command_row_of(&plot_command, r->for_picture)->name);
     return runs_page_serve(&r->page,
                            (run_list){ (const char *const *)paths, (size_t)count, r->labels, r->label_count });
 }

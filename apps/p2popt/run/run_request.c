@@ -3,7 +3,6 @@
 #include "common/link_list.h"
 #include "common/progress.h"
 #include "common/tuned_swarm.h"
-#include "operate/log_level.h"
 #include "run/failed_sites.h"
 
 #include <stdlib.h>
@@ -137,7 +136,7 @@ take_option(run_request *self, p2p_swarm *swarm, int opt)
         break;
     case OPTION_LOG_LEVEL:
         self->log_level = optarg;
-        self->level = log_level_of(self->command, optarg);
+        self->level = command_choice(self->command, opt, optarg);
         break;
     default:
         return saving_take(self->command, &self->saving, opt, optarg) ||

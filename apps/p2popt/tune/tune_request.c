@@ -84,8 +84,8 @@ tune_request_take(tune_request *self, int opt, const char *argument)
         self->optimum = argument;
     else if (opt == OPTION_BYZANTINE)
         self->byzantine = argument;
-    else if (opt != OPTION_MINIMISE)
+    else if (opt == OPTION_MINIMISE)
+        self->by_bits = command_choice(cmd, opt, argument) == 1;
+    else
         take_key(self, opt, argument);
-    else if (!(self->by_bits = strcmp(argument, "bits") == 0) && strcmp(argument, "seconds") != 0)
-        exit(command_unknown_word(cmd, "--minimise ", argument, "seconds or bits"));
 }
