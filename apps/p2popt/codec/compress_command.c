@@ -326,40 +326,31 @@ take(codec_args *a, int opt)
     }
 }
 
-/* Nothing that was given may be without effect. `given` has bit i for option i of the table. */
+/* Nothing that was given may be without effect. */
 static void
-refuse_others(const codec_args *a, unsigned given)
+refuse_others(const codec_args *a)
 {
     for (size_t i = 0; options[i].name != NULL; i++)
-        if ((given >> i & 1) != 0 && (modes_of(options[i].code) & a->mode) == 0) {
+        if (command_is_given(options[i].code) && (modes_of(options[i].code) & a->mode) == 0) {
             if (a->mode == MEASURE)
                 exit(command_usage_error(&compress_command, "--%s: expected --decode FILE too", options[i].name));
             exit(command_usage_error(&compress_command, "--%s: takes no --%s", mode_name(a->mode), options[i].name));
         }
 }
 
-static int
-given_option(unsigned given, int opt)
-{
-    for (size_t i = 0; options[i].name != NULL; i++)
-        if (options[i].code == opt)
-            return given >> i & 1;
-    return 0;
-}
-
 /* What must go together, or must not. */
 static int
-check_arguments(const codec_args *a, unsigned given, int operands)
+check_arguments(const codec_args *a, int operands)
 {
     if (a->encode != NULL && a->decode != NULL)
         return command_usage_error(&compress_command, "--encode, --decode: expected one of them");
-    refuse_others(a, given);
+    refuse_others(a);
     if (a->compare ? a->spec != NULL || operands < 1 : a->spec == NULL || operands > 0)
         return command_usage_error(&compress_command, "expected --compressor SPEC, or --compare and SPEC...");
-    if (a->source.path != NULL && (given_option(given, OPTION_GENERATE) || given_option(given, OPTION_DIM)))
+    if (a->source.path != NULL && (command_is_given(OPTION_GENERATE) || command_is_given(OPTION_DIM)))
         return command_usage_error(&compress_command, "--vector: takes no --generate and no --dim");
     if (a->source.problem != NULL &&
-        (a->source.path != NULL || given_option(given, OPTION_GENERATE) || given_option(given, OPTION_DIM)))
+        (a->source.path != NULL || command_is_given(OPTION_GENERATE) || command_is_given(OPTION_DIM)))
         return command_usage_error(&compress_command, "--problem: takes no --vector, --generate or --dim");
     if (a->source.data != NULL && a->source.problem == NULL)
         return command_usage_error(&compress_command, "--data %s: needs --problem", a->source.data);
@@ -375,19 +366,15 @@ run(int argc, char **argv)
                      .setting = { .draws = 100, .seconds = 0.2, .env = { .seed = 1 }, .nodes = 1 } };
     p2p_array vector;
     int opt, status;
-    unsigned given = 0;
     p2p_status st;
 
-    while ((opt = command_next_option(&compress_command, argc, argv)) != -1) {
+    while ((opt = command_next_option(&compress_command, argc, argv)) != -1)
         take(&a, opt);
-        for (size_t i = 0; options[i].name != NULL; i++)
-            given |= (unsigned)(options[i].code == opt) << i;
-    }
     if (a.decode != NULL)
         a.mode = DECODE;
     else
         a.mode = a.encode != NULL ? ENCODE : MEASURE;
-    if ((status = check_arguments(&a, given, argc - optind)) != EXIT_OK)
+    if ((status = check_arguments(&a, argc - optind)) != EXIT_OK)
         return status;
     command_protect(&compress_command, a.mode == ENCODE ? a.encode : a.output);
     if (a.mode == DECODE)

@@ -21,14 +21,14 @@
 #include <time.h>
 
 /* getopt_long returns FIRST_ROW + i for a long name of row i, and the letter for its short form. */
-enum { FIRST_ROW = 256, MAX_NAMES = 160 };
+enum { FIRST_ROW = 256, MAX_NAMES = 160, OPTION_CODES = 4096 };
 
 typedef struct {
     struct option longs[MAX_NAMES + 1];
     char shorts[2 * MAX_NAMES + 2];
 } getopt_tables;
 
-static int forced;
+static unsigned char given[OPTION_CODES];
 
 /* An error may come before the loop over the options reaches --json. */
 void
@@ -157,15 +157,22 @@ command_next_option(const command *self, int argc, char **argv)
     if (row->code == OPTION_PLUGIN && !plugin_is_loaded(optarg))
         exit(
             command_usage_error(self, "--plugin %s: this option has no abbreviation, because it loads code", optarg));
-    forced |= row->code == OPTION_FORCE;
+    assert(row->code < OPTION_CODES);
+    given[row->code] = 1;
     return row->code == OPTION_FORCE || row->code == OPTION_PLUGIN ? command_next_option(self, argc, argv)
                                                                    : row->code;
 }
 
 int
+command_is_given(int code)
+{
+    return given[code];
+}
+
+int
 command_is_forced(void)
 {
-    return forced;
+    return given[OPTION_FORCE];
 }
 
 /* mktemp(1) makes empty files, and /dev/stdout may lead to a file. */
@@ -174,7 +181,7 @@ command_protect(const command *self, const char *path)
 {
     struct stat about;
 
-    if (forced || path == NULL || strcmp(path, "/dev/stdout") == 0 || stat(path, &about) != 0)
+    if (command_is_forced() || path == NULL || strcmp(path, "/dev/stdout") == 0 || stat(path, &about) != 0)
         return;
     if (S_ISREG(about.st_mode) && about.st_size > 0)
         exit(command_failure(self,

@@ -419,12 +419,13 @@ take(arguments *a, int opt)
     }
 }
 
-/* Nothing that was given may be without effect. `given` has bit i for option i of the table. */
+/* Nothing that was given may be without effect. */
 static void
-refuse_others(const verb *v, unsigned given)
+refuse_others(const verb *v)
 {
     for (size_t i = 0; options[i].name != NULL; i++)
-        if ((given >> i & 1) != 0 && (takes_of(options[i].code) & v->takes) == 0)
+        if (options[i].code != OPTION_FORCE && command_is_given(options[i].code) &&
+            (takes_of(options[i].code) & v->takes) == 0)
             exit(command_usage_error(&topology_command, "%s: takes no --%s", v->name, options[i].name));
 }
 
@@ -433,18 +434,14 @@ run(int argc, char **argv)
 {
     arguments a = { .seed = 1, .format = FORMATS };
     int opt, status = EXIT_OK, result;
-    unsigned given = 0;
     const verb *v;
 
-    while ((opt = command_next_option(&topology_command, argc, argv)) != -1) {
+    while ((opt = command_next_option(&topology_command, argc, argv)) != -1)
         take(&a, opt);
-        for (size_t i = 0; options[i].name != NULL; i++)
-            given |= (unsigned)(options[i].code == opt) << i;
-    }
     if (optind == argc)
         return command_usage_error(&topology_command, "expected make, convert, check, describe or draw");
     v = find_verb(argv[optind++]);
-    refuse_others(v, given);
+    refuse_others(v);
     if (v->many && optind == argc)
         return command_usage_error(&topology_command, "%s: expected at least one FILE, found 0 operands", v->name);
     if (!v->many && optind + 1 != argc)

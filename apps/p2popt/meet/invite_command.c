@@ -20,7 +20,7 @@ typedef struct {
     site_meeting site; /* first, because the callbacks get its address */
     command cmd;
     size_t nodes;
-    int has_table, has_method; /* has_method: --method is given, also as auto */
+    int has_table;
     short_form table;
     method_choice choice;
     json_t *keys;                                    /* the keys of the swarm that are given, with their texts */
@@ -90,7 +90,8 @@ choose(void *user, p2p_swarm *swarm)
         terminal_line(stderr, "p2popt invite: several sites accept no connections, so the topology is star");
         st = p2p_swarm_set(swarm, "topology", "star");
     }
-    if (st != P2P_OK || (!p->has_table && p->choice.method == NULL) || (p->site.into != NULL && !p->has_method))
+    if (st != P2P_OK || (!p->has_table && p->choice.method == NULL) ||
+        (p->site.into != NULL && !command_is_given(OPTION_METHOD)))
         return st;
     st = method_choice_apply(&p->choice, swarm, p2p_swarm_size(swarm), NULL);
     if (st == P2P_OK && strcmp(p->announced, p->choice.rules.reason) != 0)
@@ -158,11 +159,9 @@ read_arguments(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
     p->keys = json_object();
     site_meeting_init(&p->site, &p->cmd);
     p->site.meeting.lifetime = DAY;
-    while ((opt = command_next_option(&p->cmd, argc, argv)) != -1) {
-        p->has_method |= opt == OPTION_METHOD;
+    while ((opt = command_next_option(&p->cmd, argc, argv)) != -1)
         if (!site_meeting_take(&p->site, opt, argc, argv))
             take_option(p, swarm, opt);
-    }
     if (p->site.into != NULL)
         return;
     if (p->nodes == 0)
@@ -215,7 +214,7 @@ begin_generation(invite_request *p, p2p_swarm **settings, int operands)
 
     if (operands > 0 || p->table.label != NULL || swarm_arguments_given("data") || swarm_arguments_given("shard"))
         exit(command_usage_error(&p->cmd, "--into keeps the tables: expected no FILE, --label, --data or --shard"));
-    if (!p->has_method && (p->choice.step != NULL || p->choice.links_given))
+    if (!command_is_given(OPTION_METHOD) && (p->choice.step != NULL || p->choice.links_given))
         exit(command_usage_error(&p->cmd, "--into keeps the method: --lr and --links need --method"));
     site_generation_begin(&p->site);
     members = p2p_swarm_size(p->site.previous);

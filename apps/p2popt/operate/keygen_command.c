@@ -31,21 +31,14 @@ run(int argc, char **argv)
 {
     const char *path, *name = NULL;
     p2p_identity identity;
-    int opt, rotate = 0, signing = 0;
+    int opt, rotate, signing;
     p2p_status st;
 
     while ((opt = command_next_option(&keygen_command, argc, argv)) != -1)
-        switch (opt) {
-        case OPTION_META_NAME:
+        if (opt == OPTION_META_NAME)
             name = optarg;
-            break;
-        case OPTION_ROTATE:
-            rotate = 1;
-            break;
-        case OPTION_SIGNING:
-            signing = 1;
-            break;
-        }
+    rotate = command_is_given(OPTION_ROTATE);
+    signing = command_is_given(OPTION_SIGNING);
     if (optind + 1 != argc)
         return command_usage_error(&keygen_command, "expected one FILE, found %d", argc - optind);
     if (command_is_forced() + rotate + signing > 1)
