@@ -84,7 +84,7 @@ p2popt_SOURCES = \
 	%D%/tune/tune_command.c \
 	%D%/tune/tune_goal.c %D%/tune/tune_goal.h \
 	%D%/tune/tune_report.c %D%/tune/tune_report.h \
-	%D%/tune/tune_request.c %D%/tune/tune_request.h \
+	%D%/tune/tune_request.h \
 	%D%/tune/tune_trial.c %D%/tune/tune_trial.h \
 	%D%/tune/tuner.c %D%/tune/tuner.h \
 	%D%/web/dashboard.c %D%/web/dashboard.h \

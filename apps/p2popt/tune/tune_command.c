@@ -10,8 +10,23 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
-enum { OPTION_NODES = 256, OPTION_LINKS, OPTION_TRANSPORT, OPTION_JSON, OPTION_QUIET };
+enum {
+    OPTION_NODES = 256,
+    OPTION_LINKS,
+    OPTION_GAP,
+    OPTION_LOSS,
+    OPTION_ACCURACY,
+    OPTION_MINIMISE,
+    OPTION_SECONDS,
+    OPTION_TRIALS,
+    OPTION_OPTIMUM,
+    OPTION_BYZANTINE,
+    OPTION_TRANSPORT,
+    OPTION_JSON,
+    OPTION_QUIET
+};
 enum { MAX_NODES = 100000 };
 
 static const command_option options[] = {
@@ -24,7 +39,18 @@ static const command_option options[] = {
     SWARM_KEY("method", "METHOD", "a candidate; repeat it for more [methods that fit the problem]"),
     SWARM_KEY("compressor", "COMPRESSOR", "a candidate; repeat it for more [compressors that fit each method]"),
     SWARM_KEY("topology", "TOPOLOGY", "communication graph [chosen for each method]"),
-    TUNE_REQUEST_OPTIONS,
+    { "gap", OPTION_GAP, "X", "goal: this suboptimality, measure of a game or consensus distance [1e-6]" },
+    { "loss", OPTION_LOSS, "X", "goal: this value of f" },
+    { "accuracy", OPTION_ACCURACY, "X", "goal: this accuracy from 0 to 1, on the validation rows if there are any" },
+    SWARM_KEY("tolerance", NULL, "goal: the nodes end by this tolerance"),
+    SWARM_KEY("rounds", NULL, NULL),
+    OPTION_GROUP(GROUP_METHOD),
+    { "minimise", OPTION_MINIMISE, "seconds|bits", "cost of a trial [seconds]" },
+    { "seconds", OPTION_SECONDS, "TIME", "CPU time for all trials on one network [45s]" },
+    { "trials", OPTION_TRIALS, "N", "maximum number of trials on one network [1000]" },
+    { "optimum", OPTION_OPTIMUM, "auto|none|FILE", "source of the minimiser [auto]" },
+    OPTION_GROUP(GROUP_BYZANTINE),
+    { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "attack in all trials, such as alie@3" },
     OPTION_GROUP(GROUP_NETWORK),
     { "transport", OPTION_TRANSPORT, "TRANSPORT", "simulated network instead of --links, such as sim:cpu=1,slow=10" },
     OPTION_GROUP(GROUP_OUTPUT),
@@ -42,6 +68,71 @@ typedef struct {
 } tuning;
 
 static command self;
+
+/* key: "method" or "compressor". */
+static void
+add_spec(tune_request *request, const char *key, const char *spec)
+{
+    named_specs *list = strcmp(key, "method") == 0 ? &request->methods : &request->compressors;
+    p2p_swarm *check;
+    p2p_status st;
+
+    if (strcmp(spec, "auto") == 0)
+        return;
+    if (list->count == NAMED_MAX)
+        exit(command_usage_error(&self, "--%s %s: expected at most %d %ss", key, spec, NAMED_MAX, key));
+    if ((st = p2p_swarm_new(&check)) == P2P_OK)
+        st = p2p_swarm_set(check, key, spec);
+    p2p_swarm_destroy(&check);
+    if (st != P2P_OK)
+        exit(command_usage_error(&self, "--%s %s: %s", key, spec, p2p_last_error()));
+    list->spec[list->count++] = spec;
+}
+
+static void
+set_goal(tune_request *request, goal_kind goal, double target)
+{
+    if (request->goal != GOAL_NONE && request->goal != goal)
+        exit(command_usage_error(&self, "two goals: expected one of --gap, --tolerance, --loss and --accuracy"));
+    request->goal = goal;
+    request->target = target;
+}
+
+static void
+take_key(tune_request *request, int opt, const char *argument)
+{
+    const char *key = swarm_arguments_key(opt);
+
+    if (strcmp(key, "tolerance") == 0)
+        set_goal(request, GOAL_TOLERANCE, command_number(&self, key, argument, 1e-300, 1e300));
+    if (strcmp(key, "method") == 0 || strcmp(key, "compressor") == 0)
+        add_spec(request, key, argument);
+    else
+        swarm_arguments_take(&self, request->swarm, opt, argument);
+}
+
+static void
+take_search_option(tune_request *request, int opt)
+{
+    if (opt == OPTION_GAP)
+        set_goal(request, GOAL_GAP, command_number(&self, "gap", optarg, 1e-300, 1e300));
+    else if (opt == OPTION_LOSS)
+        set_goal(request, GOAL_LOSS, command_number(&self, "loss", optarg, -1e300, 1e300));
+    else if (opt == OPTION_ACCURACY)
+        set_goal(request, GOAL_ACCURACY, command_number(&self, "accuracy", optarg, 0, 1));
+    else if (opt == OPTION_SECONDS)
+        request->seconds = command_quantity(&self, "seconds", P2P_TIME, optarg, 0.01, 14 * 86400);
+    else if (opt == OPTION_TRIALS)
+        request->trials = (size_t)command_integer(&self, "trials", optarg, 1, 10000);
+    else if (opt == OPTION_OPTIMUM)
+        request->optimum = optarg;
+    else if (opt == OPTION_BYZANTINE)
+        request->byzantine = optarg;
+    else if (opt == OPTION_MINIMISE)
+        request->by_bits = command_choice(&self, opt, optarg) == 1;
+    else
+        take_key(request, opt, optarg);
+}
 
 static void
 set_network(tuning *t)
@@ -83,7 +174,7 @@ read_arguments(tuning *t, int argc, char **argv)
         else if (opt == OPTION_QUIET)
             t->quiet = 1;
         else
-            tune_request_take(&t->request, opt, optarg);
+            take_search_option(&t->request, opt);
     set_network(t);
     if (t->quiet)
         progress_quiet();
@@ -109,8 +200,9 @@ search_network(tuning *t, tuner *search, size_t network, json_t *results)
     const node_link *link = &t->links.link[network];
     p2p_status st;
 
-    if (t->transport == NULL)
-        tune_request_links(&t->request, link->bandwidth, link->latency);
+    if (t->transport == NULL) /* each node computes as fast as this machine */
+        snprintf(t->request.transport, sizeof t->request.transport, "sim:latency=%g,line=%g,cpu=1", link->latency,
+                 link->bandwidth);
     if ((st = tuner_search(search)) != P2P_OK)
         return st;
     if (t->default_link)
@@ -157,7 +249,9 @@ run(int argc, char **argv)
     p2p_status st;
     int code;
 
-    if ((st = tune_request_open(&t.request, &self)) != P2P_OK)
+    t.request = (tune_request){ .optimum = "auto", .seconds = 45, .trials = 1000 };
+    if ((st = p2p_swarm_new(&t.request.swarm)) != P2P_OK ||
+        (st = p2p_swarm_set(t.request.swarm, "rounds", "50000")) != P2P_OK)
         return command_failure(&tune_command, st);
     self = swarm_arguments_join(&tune_command, t.request.swarm);
     read_arguments(&t, argc, argv);

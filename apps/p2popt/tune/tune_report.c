@@ -20,13 +20,9 @@ changed_keys(const p2p_swarm *swarm, const p2p_swarm *usual)
     json_t *keys = json_pack("{s:s, s:s, s:s}", "topology", p2p_swarm_get(swarm, "topology"), "method",
                              p2p_swarm_get(swarm, "method"), "compressor", p2p_swarm_get(swarm, "compressor"));
 
-    for (const p2p_option *o = p2p_swarm_options(); o->key != NULL; o++) {
-        p2p_text name = text_from(o->key);
-
-        name.s[strcspn(name.s, "|")] = '\0';
-        if (strcmp(p2p_swarm_get(swarm, name.s), p2p_swarm_get(usual, name.s)) != 0)
-            json_object_set_new(keys, name.s, json_text(p2p_swarm_get(swarm, name.s)));
-    }
+    for (const p2p_option *o = p2p_swarm_options(); o->key != NULL; o++)
+        if (strcmp(p2p_swarm_get(swarm, o->key), p2p_swarm_get(usual, o->key)) != 0)
+            json_object_set_new(keys, o->key, json_text(p2p_swarm_get(swarm, o->key)));
     return keys;
 }
 
@@ -214,7 +210,6 @@ tune_report_best(const tuner *search)
 void
 tune_report_notices(const tuner *search)
 {
-    const char *name = search->request->command->name;
     const tune_trial *best = search->best;
     int undecided = !search->complete;
 
@@ -222,18 +217,17 @@ tune_report_notices(const tuner *search)
         undecided |=
             t->end == TRIAL_TIME && !((search->request->by_bits ? t->bits : t->seconds) > tuner_cost(search, best));
     if (best == NULL && search->count > 0 && search->trials->message.s[0] != '\0')
-        fprintf(stderr, "p2popt %s: notice: first trial: %s\n", name, search->trials->message.s);
+        fprintf(stderr, "p2popt tune: notice: first trial: %s\n", search->trials->message.s);
     if (best != NULL && undecided)
-        fprintf(stderr,
-                "p2popt %s: notice: the search is incomplete. More --seconds or --trials may give a better result\n",
-                name);
+        fprintf(
+            stderr,
+            "p2popt tune: notice: the search is incomplete. More --seconds or --trials may give a better result\n");
     if (best != NULL && best->message.s[0] != '\0')
         fprintf(stderr,
-                "p2popt %s: notice: the best trial has reached the goal on these data despite a warning: %s\n", name,
+                "p2popt tune: notice: the best trial has reached the goal on these data despite a warning: %s\n",
                 best->message.s);
     if (best != NULL && strncmp(best->choice.method.s, "newton", 6) == 0)
         fprintf(
             stderr,
-            "p2popt %s: notice: Hessians can reveal all rows of a small site, and other methods reveal rows too\n",
-            name);
+            "p2popt tune: notice: Hessians can reveal all rows of a small site, and other methods reveal rows too\n");
 }

@@ -96,8 +96,8 @@ find_goal(void *user, const tune_choice *choice)
     goal->target = trial->measure + 0.05 * (goal->initial - trial->measure);
     self->count = 0;
     progress_clear();
-    fprintf(stderr, "p2popt %s: notice: the goal is --loss %g, 95 %% of the decrease in %u rounds of %s\n",
-            self->request->command->name, goal->target, trial->rounds, choice->method.s);
+    fprintf(stderr, "p2popt tune: notice: the goal is --loss %g, 95 %% of the decrease in %u rounds of %s\n",
+            goal->target, trial->rounds, choice->method.s);
 }
 
 /*
@@ -233,7 +233,7 @@ tuner_search(tuner *self)
     self->complete = 1;
     self->deadline = command_cpu_clock() + self->request->seconds;
     signals_watch();
-    progress_begin("%s", self->request->command->name);
+    progress_begin("tune");
     if ((st = tune_candidates(self->request, &self->goal, find_goal, self)) == P2P_OK)
         st = tune_candidates(self->request, &self->goal, try_candidate, self);
     if (self->best != NULL) {
@@ -255,7 +255,7 @@ defend(const tuner *self)
     p2p_status st = P2P_OK;
 
     if (!swarm_arguments_given("aggregator") && !swarm_arguments_given("tolerate")) {
-        fprintf(stderr, "p2popt %s: notice: the trials use --aggregator '%s'\n", request->command->name, rule);
+        fprintf(stderr, "p2popt tune: notice: the trials use --aggregator '%s'\n", rule);
         st = p2p_swarm_set(request->swarm, "aggregator", rule);
     }
     if (st == P2P_OK && !swarm_arguments_given("topology"))
@@ -275,10 +275,8 @@ replace_own_shard(tune_request *request)
     request->own_shard = text_from(rule);
     if (validation != NULL)
         snprintf(substitute, sizeof substitute, "contiguous:%.*s", (int)strcspn(validation, ","), validation);
-    fprintf(stderr,
-            "p2popt %s: notice: the trials distribute the file of this site. "
-            "If the other sites differ much, the run may need more rounds or a smaller step size\n",
-            request->command->name);
+    fprintf(stderr, "p2popt tune: notice: the trials distribute the file of this site. "
+                    "If the other sites differ much, the run may need more rounds or a smaller step size\n");
     return p2p_swarm_set(request->swarm, "shard", substitute);
 }
 
