@@ -24,15 +24,14 @@ static void
 stop(void *user)
 {
     const site_meeting *site = user;
-    json_t *request = json_pack("{s:s}", "ask", "stop"), *answer = NULL;
+    json_t *answer = NULL;
     const char *given = site->node.control;
 
-    if (control_socket_ask(given != NULL ? given : site->folder.control, request, &answer) != P2P_OK &&
+    if (control_socket_ask(given != NULL ? given : site->folder.control, "stop", &answer) != P2P_OK &&
         site->meeting.is_running(user))
         terminal_line(stderr, "p2popt %s: warning: %s; if the node of this site goes on, end it by SIGTERM",
                       site->cmd->name, p2p_last_error());
     json_decref(answer);
-    json_decref(request);
 }
 
 /* ---- the folder */

@@ -14,19 +14,17 @@ static int
 run(int argc, char **argv)
 {
     const command *self = &admit_command;
-    json_t *request, *answer;
+    json_t *answer;
     p2p_status st = P2P_OK;
 
     while (command_next_option(self, argc, argv) != -1)
         ;
     if (optind == argc)
         return command_usage_error(self, "expected an ENDPOINT for each node to update, found none");
-    request = json_pack("{s:s}", "ask", "admit");
-    for (int i = optind; i < argc && (st = control_socket_ask(argv[i], request, &answer)) == P2P_OK; i++) {
+    for (int i = optind; i < argc && (st = control_socket_ask(argv[i], "admit", &answer)) == P2P_OK; i++) {
         printf("%s: %lld of %lld nodes have a key\n", argv[i], count(answer, "members"), count(answer, "nodes"));
         json_decref(answer);
     }
-    json_decref(request);
     return st == P2P_OK ? command_flush(self) : command_failure(self, st);
 }
 

@@ -1,11 +1,10 @@
 #include "operate/control_socket.h"
 
-#include "common/signals.h"
+#include "common/side_thread.h"
 #include "operate/node_health.h"
 #include "os_descriptor.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +20,7 @@ struct control_socket {
     controlled_node subject;
     int fd;
     struct sockaddr_un at;
-    pthread_t thread;
+    side_thread thread;
 };
 
 static p2p_status
@@ -184,7 +183,6 @@ p2p_status
 control_socket_new(control_socket **out, controlled_node subject, const char *path)
 {
     control_socket *self = calloc(1, sizeof *self);
-    sigset_t before;
     p2p_status st;
     int error;
 
@@ -194,11 +192,7 @@ control_socket_new(control_socket **out, controlled_node subject, const char *pa
     self->subject = subject;
     self->fd = -1;
     if ((st = address_of(path, &self->at)) == P2P_OK && (st = open_socket(self)) == P2P_OK) {
-        /* Signals are for the node's thread. */
-        signals_block(&before);
-        error = pthread_create(&self->thread, NULL, serve, self);
-        signals_restore(&before);
-        if (error == 0) {
+        if ((error = side_thread_start(&self->thread, serve, self)) == 0) {
             *out = self;
             return P2P_OK;
         }
@@ -219,7 +213,7 @@ control_socket_destroy(control_socket **self)
     if (s == NULL)
         return;
     shutdown(s->fd, SHUT_RDWR); /* wakes accept */
-    pthread_join(s->thread, NULL);
+    side_thread_join(&s->thread);
     unlink(s->at.sun_path);
     close(s->fd);
     free(s);
@@ -229,7 +223,7 @@ control_socket_destroy(control_socket **self)
 /* ---- the other side */
 
 p2p_status
-control_socket_ask(const char *endpoint, json_t *request, json_t **answer)
+control_socket_ask(const char *endpoint, const char *what, json_t **answer)
 {
     const char *path = strncmp(endpoint, "ipc://", 6) == 0 ? endpoint + 6 : endpoint, *error;
     struct sockaddr_un at;
@@ -255,7 +249,7 @@ control_socket_ask(const char *endpoint, json_t *request, json_t **answer)
         return st;
     }
     be_patient(fd);
-    if (json_dumpfd(request, fd, JSON_COMPACT) == 0 && write(fd, "\n", 1) == 1)
+    if (dprintf(fd, "{\"ask\":\"%s\"}\n", what) > 0)
         *answer = json_loadfd(fd, 0, NULL);
     close(fd);
     if (*answer == NULL)

@@ -104,17 +104,6 @@ print_table(const json_t *status)
         print_neighbour(json_array_get(neighbours, i), (int)width);
 }
 
-/* At this machine, by the node's --control. */
-static p2p_status
-ask_here(const char *endpoint, json_t **answer)
-{
-    json_t *request = json_pack("{s:s}", "ask", "status");
-    p2p_status st = control_socket_ask(endpoint, request, answer);
-
-    json_decref(request);
-    return st;
-}
-
 /* At any machine, as a member of the swarm. */
 static p2p_status
 ask_there(const char *description, const char *certificate, const char *endpoint, json_t **answer)
@@ -182,7 +171,8 @@ run(int argc, char **argv)
             swarm != NULL ? "tcp://HOST:5600 of the description" : "the file of a node's --control", argc - optind);
     if (certificate != NULL && swarm == NULL)
         return command_usage_error(self, "--certificate: needs --swarm FILE");
-    st = swarm != NULL ? ask_there(swarm, certificate, argv[optind], &answer) : ask_here(argv[optind], &answer);
+    st = swarm != NULL ? ask_there(swarm, certificate, argv[optind], &answer)
+                       : control_socket_ask(argv[optind], "status", &answer);
     if (st != P2P_OK)
         return command_failure(self, st);
     if (json)

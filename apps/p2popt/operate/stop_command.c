@@ -20,14 +20,13 @@ print_stop(const char *endpoint, long long rank, int robust)
 static p2p_status
 stop_at(const char *endpoint)
 {
-    json_t *request = json_pack("{s:s}", "ask", "stop"), *answer;
-    const p2p_status st = control_socket_ask(endpoint, request, &answer);
+    json_t *answer;
+    const p2p_status st = control_socket_ask(endpoint, "stop", &answer);
 
     if (st == P2P_OK)
         print_stop(endpoint, json_integer_value(json_object_get(answer, "rank")),
                    json_is_true(json_object_get(answer, "robust")));
     json_decref(answer);
-    json_decref(request);
     return st;
 }
 
