@@ -4,6 +4,7 @@
 #include "codec/compress_vector.h"
 #include "codec/frame_file.h"
 #include "commands.h"
+#include "common/output_file.h"
 #include "common/plugin_arguments.h"
 
 #include <math.h>
@@ -132,7 +133,7 @@ write_frame(p2p_compressor *c, const codec_args *a, p2p_view x)
         st = p2p_fail(P2P_ENOMEM, "no memory for a frame of %zu bytes", cap);
     if (st == P2P_OK && (st = p2p_compressor_encode(c, x, &env, lean, cap, &len)) == P2P_OK &&
         (st = p2p_compressor_frame(c, &env, lean, len, frame, cap, &frame_len)) == P2P_OK &&
-        (st = frame_file_write(a->encode, frame, frame_len)) == P2P_OK)
+        (st = output_write(a->encode, frame, frame_len)) == P2P_OK)
         printf("%s: %zu entries of %s in %zu bytes\n", a->encode, x.dim, p2p_dtype_name(x.type), frame_len);
     free(lean);
     free(frame);

@@ -102,13 +102,6 @@ compress_print_table(const compress_figures *f, size_t count, const compress_sub
     }
 }
 
-/* JSON has no NaN: null. */
-static void
-set_number(json_t *object, const char *key, double v)
-{
-    json_object_set_new(object, key, isfinite(v) ? json_real(v) : json_null());
-}
-
 static json_t *
 result_of(const compress_figures *f, const compress_subject *s)
 {
@@ -140,7 +133,7 @@ result_of(const compress_figures *f, const compress_subject *s)
     int verdict = compress_verdict(f);
 
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
-        set_number(object, numbers[i].key, numbers[i].v);
+        json_object_set_new(object, numbers[i].key, json_number(numbers[i].v));
     json_object_set_new(object, "constants_kept", verdict < 0 ? json_null() : json_boolean(verdict));
     return object;
 }
@@ -154,6 +147,6 @@ compress_print_json(const compress_figures *f, size_t count, const compress_subj
         json_array_append_new(results, result_of(&f[i], s));
     object = json_pack("{s:s, s:I, s:s, s:o}", "vector", s->name, "dim", (json_int_t)s->x.dim, "dtype",
                        p2p_dtype_name(s->x.type), "results", results);
-    set_number(object, "norm", p2p_vec_norm2(s->x));
+    json_object_set_new(object, "norm", json_number(p2p_vec_norm2(s->x)));
     json_print(object, JSON_COMPACT);
 }

@@ -1,7 +1,5 @@
 #include "codec/frame_file.h"
 
-#include "common/output_file.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,18 +12,6 @@ static p2p_status
 cannot_read(const char *path)
 {
     return p2p_fail(P2P_EIO, "%s: cannot be read: %s", path, strerror(errno));
-}
-
-p2p_status
-frame_file_write(const char *path, const uint8_t *bytes, size_t len)
-{
-    output_file file;
-    const p2p_status st = output_begin_path(&file, path);
-
-    if (st != P2P_OK)
-        return st;
-    fwrite(bytes, 1, len, file.stream);
-    return output_commit(&file);
 }
 
 p2p_status

@@ -4,9 +4,6 @@
 
 #include <p2popt/unstable/all.h>
 
-/** Write the bytes; the file appears whole or not at all. P2P_EIO. */
-p2p_status frame_file_write(const char *path, const uint8_t *bytes, size_t len);
-
 /** Read a whole file; *bytes is from malloc. P2P_EIO, P2P_EPARSE (too short or too long for a frame), P2P_ENOMEM. */
 p2p_status frame_file_read(const char *path, uint8_t **bytes, size_t *len);
 

@@ -127,6 +127,18 @@ output_commit(output_file *self)
 }
 
 p2p_status
+output_write(const char *path, const void *bytes, size_t len)
+{
+    output_file file;
+    const p2p_status st = output_begin_path(&file, path);
+
+    if (st != P2P_OK)
+        return st;
+    fwrite(bytes, 1, len, file.stream);
+    return output_commit(&file);
+}
+
+p2p_status
 output_commit_with(output_file *self, const p2p_array *array, const char *path)
 {
     const p2p_status text = output_commit(self);

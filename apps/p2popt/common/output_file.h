@@ -28,6 +28,8 @@ p2p_status output_commit(output_file *self);
  * if self does not fit on the disk, its removal frees the space that the array needs.
  */
 p2p_status output_commit_with(output_file *self, const p2p_array *array, const char *path);
+/** Begin, write and commit a file. P2P_EIO. */
+p2p_status output_write(const char *path, const void *bytes, size_t len);
 /** Remove what was begun and not committed. */
 void output_abandon(output_file *self);
 

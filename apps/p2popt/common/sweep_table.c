@@ -85,13 +85,9 @@ table_has(const sweep_table *self, const char *key)
 p2p_status
 table_add(sweep_table *self, const char *row)
 {
-    output_file file;
-    p2p_status st = append(self, row);
+    const p2p_status st = append(self, row);
 
-    if (st != P2P_OK || (st = output_begin_path(&file, self->path)) != P2P_OK)
-        return st;
-    fwrite(self->text, 1, self->length, file.stream);
-    return output_commit(&file);
+    return st == P2P_OK ? output_write(self->path, self->text, self->length) : st;
 }
 
 /* The name has the start of the settings for people, and a hash that makes it unique. */

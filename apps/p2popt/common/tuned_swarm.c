@@ -20,7 +20,6 @@ static p2p_status
 take_key(const char *path, p2p_swarm *swarm, const json_t *keys, const char *key)
 {
     const char *value = json_string_value(json_object_get(keys, key));
-    char error[512];
 
     if (value == NULL)
         return p2p_fail(P2P_EPARSE, "%s: key %s: expected a string", path, key);
@@ -32,8 +31,7 @@ take_key(const char *path, p2p_swarm *swarm, const json_t *keys, const char *key
         return P2P_OK;
     if (p2p_swarm_set(swarm, key, value) == P2P_OK)
         return P2P_OK;
-    snprintf(error, sizeof error, "%s", p2p_last_error());
-    return p2p_fail(P2P_EPARSE, "%s: %s", path, error);
+    return p2p_fail(P2P_EPARSE, "%s: %s", path, p2p_last_error());
 }
 
 static p2p_status

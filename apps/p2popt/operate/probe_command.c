@@ -262,14 +262,6 @@ measure(probing *self)
 
 /* ---- what they say */
 
-static int
-by_value(const void *a, const void *b)
-{
-    const double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* Median time of rounds first + 1 .. last, without the first of them; of two at a time, since a node that began before
  * its neighbour has its rounds in pairs. */
 static double
@@ -280,8 +272,7 @@ median_round(const stopwatch *w, size_t first, size_t last)
 
     for (size_t k = first + 3; k <= last; k++)
         taken[n++] = (w->seconds[k] - w->seconds[k - 2]) / 2;
-    qsort(taken, n, sizeof *taken, by_value);
-    return n % 2 == 1 ? taken[n / 2] : (taken[n / 2 - 1] + taken[n / 2]) / 2;
+    return p2p_median_of(taken, n).median;
 }
 
 static link_figures

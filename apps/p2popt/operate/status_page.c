@@ -28,14 +28,8 @@ read_identity(own_node *self, const char *certificate)
 {
     const p2p_status st = certificate_read(certificate, &self->identity);
 
-    if (st != P2P_OK)
+    if (st != P2P_OK || p2p_swarm_rank_of(self->swarm, self->identity.public_key, &self->rank) == P2P_OK)
         return st;
-    for (self->rank = 0; self->rank < p2p_swarm_size(self->swarm); self->rank++) {
-        const char *key = p2p_swarm_public_key(self->swarm, self->rank);
-
-        if (key != NULL && strcmp(key, self->identity.public_key) == 0)
-            return P2P_OK;
-    }
     return p2p_fail(P2P_EREFUSED, "%s: no node of the swarm description has this key", certificate);
 }
 

@@ -1,10 +1,10 @@
 #include "plot/calibration_chart.h"
 
+#include "run/model_output.h"
+
 #include <jansson.h>
-#include <limits.h>
 #include <math.h>
 #include <stdio.h>
-#include <unistd.h>
 
 /* The range is the 95 % score interval (Wilson, JASA 22, 1927). */
 static plot_point
@@ -35,13 +35,11 @@ read_bins(calibration_chart *self, json_t *bins)
 p2p_status
 calibration_chart_read(calibration_chart *self, const char *path)
 {
-    char inside[PATH_MAX];
     json_error_t error;
     json_t *model, *validation;
     size_t count;
 
-    if (snprintf(inside, sizeof inside, "%s/model.json", path) < (int)sizeof inside && access(inside, F_OK) == 0)
-        path = inside;
+    path = model_file(path);
     if ((model = json_load_file(path, 0, &error)) == NULL)
         return p2p_fail(P2P_EIO, "%s: %s", path, error.text);
     validation = json_object_get(model, "validation");

@@ -1,8 +1,9 @@
 #include "plot/forest_chart.h"
 
+#include "run/model_output.h"
+
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 static p2p_status
 fill(forest_chart *self, const p2p_statistics *table)
@@ -37,11 +38,9 @@ p2p_status
 forest_chart_read(forest_chart *self, const char *path)
 {
     const p2p_statistics *table;
-    char file[4200];
     p2p_status st;
 
-    snprintf(file, sizeof file, "%s/model.json", path);
-    if ((st = p2p_model_read(&self->model, access(file, F_OK) == 0 ? file : path)) != P2P_OK)
+    if ((st = p2p_model_read(&self->model, model_file(path))) != P2P_OK)
         return st;
     if ((table = p2p_model_statistics(self->model)) == NULL || table->term_count <= (table->has_intercept != 0))
         return p2p_fail(

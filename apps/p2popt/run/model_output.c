@@ -2,7 +2,18 @@
 
 #include "run/coefficient_table.h"
 
+#include <limits.h>
 #include <stdlib.h>
+#include <unistd.h>
+
+const char *
+model_file(const char *path)
+{
+    static char file[PATH_MAX];
+
+    return snprintf(file, sizeof file, "%s/model.json", path) < (int)sizeof file && access(file, F_OK) == 0 ? file
+                                                                                                            : path;
+}
 
 p2p_tolerance_state
 model_output_reached(int reached)

@@ -15,6 +15,9 @@ typedef struct {
 /** reached: 1 or 0; -1 if there is no tolerance. */
 p2p_tolerance_state model_output_reached(int reached);
 
+/** Returns the model.json in a folder, or else the path itself. The next call replaces the result. */
+const char *model_file(const char *path);
+
 p2p_status model_output_write(const model_output *self, const char *path);
 /** Write FOLDER/model.json, and the table of coefficients if the model has one. */
 p2p_status model_output_write_in(const model_output *self, const char *folder);

@@ -4,11 +4,10 @@
 #include "common/digits.h"
 #include "common/json_output.h"
 #include "common/output_file.h"
+#include "run/model_output.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { OPTION_JSON = 256, OPTION_MODEL, OPTION_OUTPUT };
 
@@ -185,16 +184,6 @@ report(const job *self)
         print_summary(self, stderr);
     }
     return status != EXIT_OK ? status : command_flush(&predict_command);
-}
-
-/* A folder stands for the model.json in it. */
-static const char *
-model_file(const char *path)
-{
-    static char file[PATH_MAX];
-
-    return snprintf(file, sizeof file, "%s/model.json", path) < (int)sizeof file && access(file, F_OK) == 0 ? file
-                                                                                                            : path;
 }
 
 static job
