@@ -156,12 +156,8 @@ print_keys(int full)
         print_options(p2p_swarm_options());
         return;
     }
-    for (const p2p_option *option = p2p_swarm_options(); option->key != NULL; option++) {
-        p2p_text key;
-
-        snprintf(key.s, sizeof key.s, "%.*s", key_length(option), option->key);
-        terminal_field(stdout, HELP_COLUMN, key.s, "%s", option->help);
-    }
+    for (const p2p_option *option = p2p_swarm_options(); option->key != NULL; option++)
+        terminal_field(stdout, HELP_COLUMN, option->key, "%s", option->help);
 }
 
 static json_t *

@@ -4,10 +4,8 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <math.h>
 #include <p2popt/unstable/suggestion.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>

@@ -181,29 +181,17 @@ settle(const gof_poll *poll, size_t diameter)
 }
 
 static p2p_status
-diameter_of(const p2p_swarm *swarm, size_t *diameter)
-{
-    p2p_topology *topology;
-    p2p_status st = swarm_part_topology(swarm, p2p_swarm_size(swarm), &topology);
-
-    if (st != P2P_OK)
-        return st;
-    *diameter = p2p_topology_diameter(topology);
-    p2p_topology_destroy(&topology);
-    return P2P_OK;
-}
-
-static p2p_status
 hold(polling *self)
 {
     const gof_poll *poll = self->poll;
     p2p_node_config config = { .size = sizeof config, .swarm = poll->swarm, .on_report = on_report, .user = self };
-    size_t diameter;
-    p2p_status st;
+    p2p_topology *topology = NULL;
+    p2p_status st = swarm_part_topology(poll->swarm, p2p_swarm_size(poll->swarm), &topology);
 
-    if ((st = diameter_of(poll->swarm, &diameter)) != P2P_OK || (st = settle(poll, diameter)) != P2P_OK)
-        return st;
-    if ((st = swarm_part_run(poll->part, &config, problem_of)) != P2P_OK)
+    if (st == P2P_OK)
+        st = settle(poll, p2p_topology_diameter(topology));
+    p2p_topology_destroy(&topology);
+    if (st != P2P_OK || (st = swarm_part_run(poll->part, &config, problem_of)) != P2P_OK)
         return st;
     if (self->first == SIZE_MAX)
         return p2p_fail(P2P_EIO, "the poll was ended before its last round");
@@ -217,14 +205,11 @@ hold(polling *self)
 p2p_status
 gof_poll_hold(const gof_poll *poll, uint32_t *answers)
 {
-    static int registered;
     polling self = { .poll = poll, .answers = answers, .first = SIZE_MAX, .differs = SIZE_MAX };
-    p2p_status st = P2P_OK;
+    p2p_status st;
 
-    if (!registered &&
-        ((st = p2p_method_register(&poll_table)) != P2P_OK || (st = p2p_aggregator_register(&union_table)) != P2P_OK))
+    if ((st = p2p_method_register(&poll_table)) != P2P_OK || (st = p2p_aggregator_register(&union_table)) != P2P_OK)
         return st;
-    registered = 1;
     if ((self.voters = calloc(p2p_swarm_size(poll->swarm), sizeof *self.voters)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", p2p_swarm_size(poll->swarm));
     st = hold(&self);

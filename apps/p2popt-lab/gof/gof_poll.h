@@ -22,7 +22,7 @@ typedef struct {
 } gof_poll;
 
 /**
- * Hold the poll.
+ * Hold the poll. A process holds only one, because the call registers a method.
  *
  * @param answers users entries, set to the answers, GOF_SILENT for users of nodes that were lost.
  * @return P2P_OK; P2P_EIO: nodes have come to know different answers; errors of p2p_swarm_run and p2p_node_run.

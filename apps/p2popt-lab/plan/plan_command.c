@@ -374,22 +374,6 @@ answer(planning *p)
 }
 
 static int
-plan_model(planning *p, char *const *compressors)
-{
-    p2p_status st;
-
-    progress_begin("plan");
-    st = measure(p, compressors);
-    progress_end();
-    if (st == P2P_OK)
-        st = answer(p);
-    costs_close(&p->bench);
-    device_clear(&p->device);
-    profile_clear(&p->profile);
-    return st == P2P_OK ? EXIT_OK : command_failure(&plan_command, st);
-}
-
-static int
 run(int argc, char **argv)
 {
     static planning p = { .pattern = STEP_GOSSIP,
@@ -397,13 +381,21 @@ run(int argc, char **argv)
                           .target = 0.9,
                           .fuse_timeout = INFINITY,
                           .type = -1 };
-    int opt, code;
+    p2p_status st;
+    int opt;
 
     take_speeds(&p, "1gbit");
     while ((opt = command_next_option(&plan_command, argc, argv)) != -1)
         take(&p, opt);
     if (p.model == NULL)
         return command_usage_error(&plan_command, "--model is missing");
-    code = plan_model(&p, argv + optind);
-    return command_flush(&plan_command) == EXIT_OK ? code : EXIT_RUN;
+    progress_begin("plan");
+    st = measure(&p, argv + optind);
+    progress_end();
+    if (st == P2P_OK)
+        st = answer(&p);
+    costs_close(&p.bench);
+    device_clear(&p.device);
+    profile_clear(&p.profile);
+    return st == P2P_OK ? command_flush(&plan_command) : command_failure(&plan_command, st);
 }

@@ -2,7 +2,6 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 const char *const compress_vector_kinds[] = { "gauss", "heavy", "sparse", "equal" };
 

@@ -3,7 +3,6 @@
 #include "common/option_names.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 static int pending, lost;

@@ -5,7 +5,6 @@
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #define TASK "p2popt run --nodes 8 --data sample:grants --problem logistic:lambda=0.01 --dtype f32"
 #define TO_THE_OPTIMUM " --rounds 2000 --tolerance 1e-8 --topology ring"

@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 void
 site_prepare(site_arguments *self, const char *output, p2p_node_config *config)

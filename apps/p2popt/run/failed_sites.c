@@ -84,16 +84,6 @@ failed_sites_take(failed_sites *self, const p2p_report *report)
 }
 
 size_t
-failed_sites_count(const failed_sites *self)
-{
-    size_t count = 0;
-
-    for (size_t rank = 0; rank < self->nodes; rank++)
-        count += failed_sites_at(self, rank) != NULL;
-    return count;
-}
-
-size_t
 failed_sites_missing(const failed_sites *self, uint32_t round)
 {
     size_t count = 0;
@@ -183,11 +173,12 @@ failed_sites_unconfirmed_json(const failed_sites *self)
 int
 failed_sites_status(const failed_sites *self, const p2p_swarm *swarm, int allow_missing, int missed)
 {
-    const size_t absent = failed_sites_count(self);
-    size_t rejected = 0;
+    size_t absent = 0, rejected = 0;
 
-    for (size_t rank = 0; rank < self->nodes; rank++)
+    for (size_t rank = 0; rank < self->nodes; rank++) {
+        absent += failed_sites_at(self, rank) != NULL;
         rejected += self->of[rank].rejected;
+    }
     return missed || (!allow_missing && (absent > rejected || absent > p2p_swarm_tolerated(swarm))) ? EXIT_RUN
                                                                                                     : EXIT_OK;
 }

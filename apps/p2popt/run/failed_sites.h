@@ -43,7 +43,6 @@ void failed_sites_take(failed_sites *self, const p2p_report *report);
 const p2p_absence *failed_sites_at(const failed_sites *self, size_t rank);
 /** Returns 1 if only unconfirmed notices name the node. */
 int failed_sites_is_unconfirmed(const failed_sites *self, size_t rank);
-size_t failed_sites_count(const failed_sites *self);
 /** The number of sites that are absent in a round. */
 size_t failed_sites_missing(const failed_sites *self, uint32_t round);
 

@@ -382,12 +382,9 @@ reap(child *c)
 static void
 take(child *c)
 {
-    static const report_handlers handlers = { NULL, on_report, on_log, on_failure, on_health };
-    report_handlers mine = handlers;
-    int got;
+    const report_handlers handlers = { c, on_report, on_log, on_failure, on_health };
+    const int got = report_reader_take(&c->reader, c->report_fd, &handlers);
 
-    mine.user = c;
-    got = report_reader_take(&c->reader, c->report_fd, &mine);
     if (got < 0) {
         snprintf(c->why, sizeof c->why, "its reports cannot be read");
         child_signal(&c->process, SIGKILL);
@@ -400,9 +397,7 @@ take(child *c)
 static double
 patience(const local_swarm *self)
 {
-    const char *timeout = p2p_swarm_get(self->description, "round-timeout");
-
-    return 5 + 2 * (timeout != NULL ? strtod(timeout, NULL) : 0);
+    return 5 + 2 * strtod(p2p_swarm_get(self->description, "round-timeout"), NULL);
 }
 
 static void

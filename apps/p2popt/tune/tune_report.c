@@ -5,7 +5,6 @@
 #include "common/swarm_arguments.h"
 #include "common/terminal.h"
 
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
