@@ -2,7 +2,7 @@
 
 #include "common/command.h"
 
-#include <stdlib.h>
+#include <p2popt/unstable/comparison.h>
 
 int
 timing_again(plan_timing *self)
@@ -19,17 +19,8 @@ timing_again(plan_timing *self)
     return 1;
 }
 
-static int
-rising(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 double
-timing_median(plan_timing *self)
+timing_median(const plan_timing *self)
 {
-    qsort(self->seconds, self->turns, sizeof *self->seconds, rising);
-    return self->seconds[self->turns / 2];
+    return self->turns > 0 ? p2p_median_of(self->seconds, self->turns).median : 0;
 }

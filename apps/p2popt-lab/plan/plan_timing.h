@@ -21,6 +21,7 @@ typedef struct {
 /** Returns 1 for another turn. There are 3 turns, and up to TIMING_TURNS within 2 ms of processor time. */
 int timing_again(plan_timing *self);
 
-double timing_median(plan_timing *self);
+/** Returns 0 without turns. */
+double timing_median(const plan_timing *self);
 
 #endif
