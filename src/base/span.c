@@ -15,6 +15,14 @@ p2pi_span_is(p2pi_span span, const char *word)
     return strlen(word) == span.len && memcmp(span.at, word, span.len) == 0;
 }
 
+p2pi_span
+p2pi_span_unwrap(p2pi_span span)
+{
+    const int is_enclosed = span.len >= 2 && span.at[0] == '(' && span.at[span.len - 1] == ')';
+
+    return is_enclosed ? (p2pi_span){ span.at + 1, span.len - 2 } : span;
+}
+
 int
 p2pi_span_next(p2pi_span *rest, char separator, p2pi_span *piece)
 {

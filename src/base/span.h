@@ -11,6 +11,8 @@ typedef struct {
 
 p2pi_span p2pi_span_of(const char *text);
 int p2pi_span_is(p2pi_span span, const char *word);
+/** The text between the parentheses that enclose a span, or else the span itself. */
+p2pi_span p2pi_span_unwrap(p2pi_span span);
 
 /**
  * Take the next piece up to a separator that is not inside parentheses. rest then begins after the separator.

@@ -23,10 +23,7 @@ product_of(const char *text)
 {
     p2pi_span all = p2pi_span_of(text), rest = all, first;
 
-    if (p2pi_span_next(&rest, '|', &first) && rest.at == NULL && first.len >= 2 && first.at[0] == '(' &&
-        first.at[first.len - 1] == ')')
-        return (p2pi_span){ first.at + 1, first.len - 2 };
-    return all;
+    return p2pi_span_next(&rest, '|', &first) && rest.at == NULL ? p2pi_span_unwrap(all) : all;
 }
 
 static size_t

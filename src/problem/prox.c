@@ -55,9 +55,7 @@ p2pi_prox_parse(p2pi_prox *out, p2pi_span text)
     p2p_status st;
     size_t i;
 
-    if (text.len >= 2 && text.at[0] == '(' && text.at[text.len - 1] == ')')
-        text = (p2pi_span){ text.at + 1, text.len - 2 };
-    p2pi_spec_split(text, &name, &options);
+    p2pi_spec_split(p2pi_span_unwrap(text), &name, &options);
     if ((st = p2pi_spec_find("regulariser", name, regulariser, &i)) != P2P_OK ||
         (st = p2pi_spec_parse("regulariser", &regularisers[i], options, out)) != P2P_OK)
         return st;

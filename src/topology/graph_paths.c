@@ -43,9 +43,7 @@ map_spec(mapping *self, p2pi_span spec)
     p2p_status st = P2P_OK;
     size_t i;
 
-    if (spec.len >= 2 && spec.at[0] == '(')
-        spec = (p2pi_span){ spec.at + 1, spec.len - 2 };
-    p2pi_spec_split(spec, &name, &options);
+    p2pi_spec_split(p2pi_span_unwrap(spec), &name, &options);
     if (p2pi_spec_find(self->family, name, entry, &i) != P2P_OK || entry(i)->options == NULL)
         return P2P_OK;
     while (st == P2P_OK && p2pi_span_next(&options, ',', &piece)) {

@@ -7,16 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static p2pi_span
-unwrapped(const char *choices)
-{
-    p2pi_span all = p2pi_span_of(choices);
-
-    if (all.len >= 2 && all.at[0] == '(' && all.at[all.len - 1] == ')')
-        return (p2pi_span){ all.at + 1, all.len - 2 };
-    return all;
-}
-
 /* The next number of "0/2"; above every layer's if there is none. */
 static size_t
 next_layer(p2pi_span *layers)
@@ -56,7 +46,7 @@ includes(p2pi_span names, p2pi_layers layers, size_t i)
 p2p_status
 p2pi_layer_choice(const char *choices, p2pi_layers layers, size_t i, char *text, size_t cap)
 {
-    p2pi_span rest = unwrapped(choices), spec, names;
+    p2pi_span rest = p2pi_span_unwrap(p2pi_span_of(choices)), spec, names;
     int found;
 
     text[0] = '\0';

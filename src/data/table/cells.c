@@ -26,8 +26,7 @@ p2pi_next_word(p2pi_span *list, p2pi_span *word)
 {
     if (list->len == 0 || !p2pi_span_next(list, '/', word))
         return 0;
-    if (word->len >= 2 && word->at[0] == '(' && word->at[word->len - 1] == ')')
-        *word = (p2pi_span){ word->at + 1, word->len - 2 };
+    *word = p2pi_span_unwrap(*word);
     return 1;
 }
 
