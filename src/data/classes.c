@@ -1,21 +1,15 @@
 #include "data/classes.h"
 
+#include "base/numeric/ascending.h"
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-static int
-by_value(const void *a, const void *b)
-{
-    double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 int
 p2pi_class_list_has(const p2pi_class_list *self, double label)
 {
-    return bsearch(&label, self->values, self->count, sizeof label, by_value) != NULL;
+    return bsearch(&label, self->values, self->count, sizeof label, p2pi_ascending) != NULL;
 }
 
 void

@@ -1,5 +1,6 @@
 #include "data/confirmed_profile.h"
 
+#include "base/numeric/ascending.h"
 #include "data/profile_sum.h"
 #include "data/site_comparison.h"
 #include "data/table/levels.h"
@@ -40,18 +41,10 @@ p2pi_profiles_usual(const p2pi_site_profiles *sites)
 
 /* ---- order statistics of e->values */
 
-static int
-by_value(const void *a, const void *b)
-{
-    const double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 static double
 largest_confirmed(const profile_list *e, size_t count)
 {
-    qsort(e->values, count, sizeof *e->values, by_value);
+    qsort(e->values, count, sizeof *e->values, p2pi_ascending);
     return e->values[count - 1 - e->f];
 }
 

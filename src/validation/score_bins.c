@@ -1,5 +1,7 @@
 #include "validation/score_bins.h"
 
+#include "base/numeric/ascending.h"
+
 #include <math.h>
 #include <stdlib.h>
 
@@ -11,14 +13,6 @@ bin_of(double probability)
     return (size_t)fmin(probability * P2PI_SCORE_BINS, P2PI_SCORE_BINS - 1);
 }
 
-static int
-ascending(const void *a, const void *b)
-{
-    const double x = *(const double *)a, y = *(const double *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* A group ends at the end of a bin. It takes all remaining rows if these are too few for another group. */
 void
 p2pi_score_bins_add(p2pi_score_bins *self, int c, double *probabilities, size_t count, size_t least)
@@ -26,7 +20,7 @@ p2pi_score_bins_add(p2pi_score_bins *self, int c, double *probabilities, size_t 
     size_t first = 0;
     double sum = 0;
 
-    qsort(probabilities, count, sizeof *probabilities, ascending);
+    qsort(probabilities, count, sizeof *probabilities, p2pi_ascending);
     for (size_t next = 1; next <= count; next++) {
         const size_t rows = next - first;
 

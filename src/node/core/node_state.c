@@ -1,6 +1,7 @@
 #include "node/core/node_state.h"
 
 #include "base/decimal.h"
+#include "base/numeric/ascending.h"
 #include "swarm/node_names.h"
 
 #include <stdarg.h>
@@ -52,18 +53,12 @@ p2pi_worth_a_line(uint64_t count)
     return count <= 3 || (count & (count - 1)) == 0;
 }
 
-static int
-ascending(const void *a, const void *b)
-{
-    return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
-}
-
 double
 p2pi_mean_without_extremes(double *values, size_t count, size_t left_out)
 {
     double sum = 0;
 
-    qsort(values, count, sizeof *values, ascending);
+    qsort(values, count, sizeof *values, p2pi_ascending);
     for (size_t i = left_out; i < count - left_out; i++)
         sum += values[i];
     return sum / (double)(count - 2 * left_out);
