@@ -1,6 +1,8 @@
 /* The construction with its ties, canonical codes, and the decoder's table. */
 #include "compress/coding/huffman.h"
 
+#include "compress/kernels/byte_symbols.h"
+
 /* Ascending; at most P2PI_ALPHABET keys, so that plain Shell sort with gaps 3 h + 1 is quick enough. */
 static void
 sort_keys(uint64_t *key, size_t n)
@@ -112,16 +114,6 @@ first_codes(const uint8_t *length, size_t alphabet, uint32_t first[P2PI_HUFFMAN_
     return left;
 }
 
-static unsigned
-longest_of(const uint8_t *length, size_t alphabet)
-{
-    unsigned longest = 0;
-
-    for (size_t s = 0; s < alphabet; s++)
-        longest = length[s] > longest ? length[s] : longest;
-    return longest;
-}
-
 static uint32_t
 reversed(uint32_t code, unsigned length)
 {
@@ -138,7 +130,7 @@ p2pi_huffman_encoder_fill(p2pi_huffman_encoder *e, size_t alphabet)
     uint32_t next[P2PI_HUFFMAN_LONGEST + 2];
 
     first_codes(e->length, alphabet, next);
-    e->longest = longest_of(e->length, alphabet);
+    e->longest = p2pi_bytes_largest(e->length, alphabet);
     for (size_t s = 0; s < alphabet; s++)
         if (e->length[s] > 0)
             e->bits[s] = (uint16_t)reversed(next[e->length[s]]++, e->length[s]);
@@ -151,7 +143,7 @@ p2pi_huffman_decoder_fill(p2pi_huffman_decoder *d, const uint8_t *length, size_t
     long left = first_codes(length, alphabet, next);
     size_t used = 0;
 
-    d->longest = longest_of(length, alphabet);
+    d->longest = p2pi_bytes_largest(length, alphabet);
     for (size_t s = 0; s < alphabet; s++)
         used += length[s] > 0;
     if (alphabet == 0 || length[alphabet - 1] == 0 || (left != 0 && !(used == 1 && d->longest == 1)))

@@ -15,7 +15,7 @@ typedef struct {
 
 /* Joint codes of `joined` neighbours s_0, s_1, ..: number s_0 + A s_1 + A^2 s_2 .. for A symbols. */
 typedef struct {
-    size_t alphabet, joined, count;
+    size_t joined, count;
     joint code[JOINT_CODES];
 } joint_codes;
 
@@ -45,7 +45,7 @@ fill_joint_codes(joint_codes *t, const p2pi_huffman_encoder *e, size_t alphabet,
 {
     const size_t capacity = n / 8 < JOINT_CODES ? n / 8 : JOINT_CODES;
 
-    t->alphabet = t->count = alphabet;
+    t->count = alphabet;
     t->joined = 1;
     for (size_t s = 0; s < alphabet; s++)
         t->code[s] = e->length[s] > 0 ? (joint){ e->bits[s], e->length[s] } : (joint){ 0, 0 };
