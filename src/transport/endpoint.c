@@ -4,16 +4,7 @@
 #include "transport/dial/address.h"
 
 #include <stddef.h>
-#include <stdlib.h>
 #include <string.h>
-
-static int
-is_port(const char *text)
-{
-    const size_t digits = strspn(text, "0123456789");
-
-    return digits > 0 && digits <= 5 && text[digits] == '\0' && atoi(text) >= 1 && atoi(text) <= 65535;
-}
 
 int
 p2pi_endpoint_is(const char *text)
@@ -24,7 +15,7 @@ p2pi_endpoint_is(const char *text)
         return 0;
     if (strncmp(text, "ipc://", 6) == 0)
         return text[6] != '\0';
-    return strncmp(text, "tcp://", 6) == 0 && port > text + 6 && is_port(port + 1);
+    return strncmp(text, "tcp://", 6) == 0 && port > text + 6 && p2pi_address_port(port + 1) != 0;
 }
 
 int
@@ -61,5 +52,5 @@ p2pi_endpoint_is_local(const char *endpoint)
         rest += strspn(rest, "0123456789.");
     else if ((rest = after(endpoint, "tcp://[::1]")) == NULL && (rest = after(endpoint, "tcp://localhost")) == NULL)
         return 0;
-    return rest[0] == ':' && is_port(rest + 1);
+    return rest[0] == ':' && p2pi_address_port(rest + 1) != 0;
 }

@@ -8,8 +8,8 @@
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
-static unsigned
-read_port(const char *text)
+unsigned
+p2pi_address_port(const char *text)
 {
     const size_t digits = strspn(text, "0123456789");
 
@@ -32,7 +32,7 @@ p2pi_address_read(p2pi_address *self, const char *text, size_t len, unsigned por
     if (length == 0 || (brackets && *rest++ != ']') || (*rest != '\0' && *rest != ':'))
         return 0;
     snprintf(self->host, sizeof self->host, "%.*s", (int)length, copy + brackets);
-    self->port = *rest == ':' ? read_port(rest + 1) : port;
+    self->port = *rest == ':' ? p2pi_address_port(rest + 1) : port;
     snprintf(self->text, sizeof self->text, brackets ? "[%s]:%u" : "%s:%u", self->host, self->port);
     return self->port != 0;
 }

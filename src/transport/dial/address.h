@@ -11,6 +11,9 @@ typedef struct {
     char text[272]; /* HOST:PORT, with brackets around an IPv6 address */
 } p2pi_address;
 
+/** Returns the number of a port, or 0 if the text is no port. */
+unsigned p2pi_address_port(const char *text);
+
 /** Read HOST[:PORT] from len characters. Without a port it takes `port`, unless that is 0. Returns 0 after an error. */
 int p2pi_address_read(p2pi_address *self, const char *text, size_t len, unsigned port);
 
