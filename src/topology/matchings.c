@@ -8,13 +8,14 @@
  * Source: the locally heaviest edges of random weights, Preis, STACS 1999; gossip over pairs: Boyd, Ghosh, Prabhakar,
  * Shah, IEEE Trans. Inf. Theory 52(6), 2006.
  */
+#include "base/span.h"
 #include "topology/generator.h"
 #include "topology/schedule.h"
 
 #include "base/fail.h"
 
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 typedef struct {
     p2p_text graph;
@@ -25,18 +26,6 @@ static const p2p_option matchings_options[] = {
       offsetof(matchings_param, graph) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
-
-/* The spec without the parentheses around it. */
-static void
-unwrap(char *spec)
-{
-    size_t len = strlen(spec);
-
-    if (len >= 2 && spec[0] == '(' && spec[len - 1] == ')') {
-        spec[len - 1] = '\0';
-        memmove(spec, spec + 1, len - 1);
-    }
-}
 
 static p2p_status
 copy_edges(const p2p_topology *from, p2pi_edges *out)
@@ -53,16 +42,17 @@ copy_edges(const p2p_topology *from, p2pi_edges *out)
 static p2p_status
 build_matchings(const p2pi_graph_request *r, p2pi_edges *out)
 {
-    matchings_param p = *(const matchings_param *)r->param;
+    const p2pi_span given = p2pi_span_unwrap(p2pi_span_of(((const matchings_param *)r->param)->graph.s));
+    char spec[P2P_TEXT_MAX];
     p2p_topology *graph;
     p2p_status st;
 
-    unwrap(p.graph.s);
-    if ((st = p2p_topology_new(&graph, p.graph.s, NULL, r->nodes, r->draws->stream->seed)) != P2P_OK)
+    snprintf(spec, sizeof spec, "%.*s", (int)given.len, given.at);
+    if ((st = p2p_topology_new(&graph, spec, NULL, r->nodes, r->draws->stream->seed)) != P2P_OK)
         return st;
     if (graph->schedule != NULL)
         st = p2p_fail(P2P_EINVAL, "topology \"matchings\": graph=%s: expected one that is the same in every round",
-                      p.graph.s);
+                      spec);
     else
         st = copy_edges(graph, out);
     p2p_topology_destroy(&graph);
