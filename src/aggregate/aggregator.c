@@ -159,12 +159,6 @@ p2p_aggregator_destroy(p2p_aggregator **self)
     *self = NULL;
 }
 
-const char *
-p2pi_aggregator_spec(const p2p_aggregator *self)
-{
-    return self->chain.spec;
-}
-
 void
 p2p_aggregator_round(p2p_aggregator *self, uint64_t seed, uint32_t round)
 {

@@ -31,7 +31,4 @@ int p2pi_aggregator_is_weighted(const char *spec);
 /** The state of the rule between calls, such as the last result of centered-clip. No data: it has none. */
 p2p_vec p2pi_aggregator_memory(p2p_aggregator *self);
 
-/** Canonical spec, owned by self. */
-const char *p2pi_aggregator_spec(const p2p_aggregator *self);
-
 #endif

@@ -71,11 +71,14 @@ END_TEST
 START_TEST(specs_have_a_canonical_text)
 {
     p2p_aggregator *rule, *again;
+    p2p_spec parsed;
 
     ck_ok(p2p_aggregator_new(&rule, specs[_i].spec, 20, 4, P2P_F32));
-    ck_assert_str_eq(p2pi_aggregator_spec(rule), specs[_i].canonical);
-    ck_ok(p2p_aggregator_new(&again, p2pi_aggregator_spec(rule), 20, 4, P2P_F32));
-    ck_assert_str_eq(p2pi_aggregator_spec(again), specs[_i].canonical);
+    ck_ok(p2pi_aggregator_parse(specs[_i].spec, &parsed));
+    ck_assert_str_eq(parsed.s, specs[_i].canonical);
+    ck_ok(p2p_aggregator_new(&again, specs[_i].canonical, 20, 4, P2P_F32));
+    ck_ok(p2pi_aggregator_parse(specs[_i].canonical, &parsed));
+    ck_assert_str_eq(parsed.s, specs[_i].canonical);
     p2p_aggregator_destroy(&rule);
     p2p_aggregator_destroy(&again);
 }
