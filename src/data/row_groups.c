@@ -26,8 +26,12 @@ p2pi_row_groups_hold_out(p2pi_scan *scan, const p2pi_shard_rule *rule)
     return P2P_OK;
 }
 
-void
-p2pi_row_groups_deal(uint8_t *groups, size_t rows, const double *labels, size_t folds)
+/*
+ * Put row j of each class into fold j mod `folds`. Held-out rows stay in their group, and are not counted.
+ * labels: NULL if all rows count as one class. Else they have at most P2PI_CLASSES_MAX distinct values.
+ */
+static void
+deal_folds(uint8_t *groups, size_t rows, const double *labels, size_t folds)
 {
     double classes[P2PI_CLASSES_MAX];
     size_t given[P2PI_CLASSES_MAX] = { 0 }, known = 0;
@@ -187,7 +191,7 @@ arrange_folds(const arrangement *self, size_t folds)
     const int has_classes = scan->profile.classes.count > 0 || scan->profile.columns[0].level_count > 0;
     int has_moved = 0;
 
-    p2pi_row_groups_deal(scan->groups, scan->rows, has_classes ? scan->labels : NULL, folds);
+    deal_folds(scan->groups, scan->rows, has_classes ? scan->labels : NULL, folds);
     while (repair_folds(self, folds) > 0)
         has_moved = 1;
     for (size_t f = 0; f < folds; f++)

@@ -18,13 +18,6 @@ enum { P2PI_HELD_OUT = 255 };
 p2p_status p2pi_row_groups_hold_out(p2pi_scan *scan, const p2pi_shard_rule *rule);
 
 /**
- * Put row j of each class into fold j mod `folds`. Held-out rows stay in their group, and are not counted.
- *
- * @param labels NULL: all rows count as one class. Else they have at most P2PI_CLASSES_MAX distinct values.
- */
-void p2pi_row_groups_deal(uint8_t *groups, size_t rows, const double *labels, size_t folds);
-
-/**
  * After p2pi_row_groups_hold_out: make the folds, and move rows until all groups meet the limit. The whole table must
  * meet it. A notice in the scan has the number of moved rows. This reads the file once more, if there are groups.
  *
