@@ -3,7 +3,6 @@
 #include "base/fail.h"
 #include "base/host.h"
 
-#include <p2popt/node.h>
 #include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/topology_details.h>
 

@@ -3,7 +3,6 @@
 
 #include <p2popt/method.h>
 #include <p2popt/unstable/choice.h>
-#include <p2popt/unstable/listing.h>
 #include <p2popt/unstable/spec_traits.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 #include "choose/situation.h"
 
-#include "base/host.h"
 #include "base/sized.h"
 #include "data/origin.h"
 #include "problem/bound.h"

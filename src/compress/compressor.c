@@ -4,7 +4,6 @@
 
 #include "base/fail.h"
 #include "base/numeric/flush.h"
-#include "base/spec.h"
 #include "compress/collective.h"
 #include "compress/operand.h"
 #include "compress/quantisers/steps.h"

@@ -7,8 +7,6 @@
 #include "problem/problems.h"
 
 #include <math.h>
-#include <p2popt/average.h>
-#include <p2popt/local.h>
 #include <stdlib.h>
 
 static p2p_status

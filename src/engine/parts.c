@@ -10,7 +10,6 @@
 #include "topology/graph.h"
 
 #include <math.h>
-#include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <string.h>

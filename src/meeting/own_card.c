@@ -1,6 +1,5 @@
 #include "meeting/own_card.h"
 
-#include "base/host.h"
 #include "base/sized.h"
 #include "meeting/meeting_log.h"
 #include "meeting/ticket.h"

@@ -2,7 +2,6 @@
 #include "problem/problems.h"
 
 #include "base/fail.h"
-#include "base/text.h"
 
 #include <p2popt/random.h>
 

@@ -1,7 +1,6 @@
 #include "statistics/term_table.h"
 
 #include "base/json/json_values.h"
-#include "data/dataset.h"
 #include "statistics/distributions.h"
 #include "statistics/families.h"
 #include "statistics/term_numbers.h"

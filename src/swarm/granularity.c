@@ -7,9 +7,7 @@
 
 #include <fnmatch.h>
 #include <p2popt/method.h>
-#include <p2popt/unstable/listing.h>
 #include <p2popt/unstable/suggestion.h>
-#include <p2popt/unstable/units.h>
 #include <p2popt/vector.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,14 +1,12 @@
 /* The swarm description in memory: keys by an option table, nodes in rank order. */
 #include <p2popt/node.h>
 #include <p2popt/swarm.h>
-#include <p2popt/unstable/listing.h>
 #include <p2popt/unstable/suggestion.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <p2popt/unstable/topology_details.h>
 
 #include "aggregate/aggregator_family.h"
 #include "base/common_names.h"
-#include "base/decimal.h"
 #include "base/fail.h"
 #include "base/grow.h"
 #include "base/host.h"

@@ -4,7 +4,6 @@
 #include "aggregate/weight_limit.h"
 #include "base/fail.h"
 #include "base/host.h"
-#include "base/spec.h"
 #include "base/text.h"
 #include "problem/problems.h"
 

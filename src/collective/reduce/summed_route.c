@@ -4,7 +4,6 @@
 #include "collective/encoding.h"
 #include "collective/filtering.h"
 #include "collective/reduce/all_reduce.h"
-#include "compress/collective.h"
 #include "compress/compressor_traits.h"
 #include "compress/kernels/compress_kernels.h"
 

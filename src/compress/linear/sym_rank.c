@@ -12,7 +12,6 @@
 #include "base/fail.h"
 #include "base/numeric/symmetric.h"
 #include "compress/frames/reals_frame.h"
-#include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline_parts.h"
 
 #include <math.h>

@@ -7,7 +7,6 @@
  *
  * Bernstein et al., arXiv:1802.04434; Karimireddy et al., arXiv:1901.09847.
  */
-#include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline_parts.h"
 
 #include <math.h>

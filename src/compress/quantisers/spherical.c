@@ -16,7 +16,6 @@
  *
  * Albasyoni, Safaryan, Condat, Richtarik, arXiv:2010.03246; blocks, norms and the shared sequence are ours.
  */
-#include "compress/coding/bits.h"
 #include "compress/compress_draws.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline_parts.h"

@@ -6,7 +6,6 @@
  *
  * Dutta et al., arXiv:1911.08250; Sahu et al., arXiv:2108.00951.
  */
-#include "compress/kernels/compress_kernels.h"
 #include "compress/kernels/top_collect.h"
 #include "compress/pipeline/pipeline_parts.h"
 

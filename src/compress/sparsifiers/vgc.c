@@ -7,7 +7,6 @@
  *
  * Tsuzuku, Imachi, Akiba, arXiv:1802.06058.
  */
-#include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline.h"
 
 #include <math.h>

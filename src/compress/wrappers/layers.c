@@ -14,7 +14,6 @@
 #include "base/spec.h"
 #include "base/text.h"
 #include "compress/frames/container.h"
-#include "compress/frames/reals_frame.h"
 #include "compress/half_layers.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/wrappers/layer_choices.h"

@@ -18,7 +18,6 @@
  */
 #include "compress/wrappers/lhc_collective.h"
 
-#include "base/cursor.h"
 #include "base/fail.h"
 #include "compress/coding/bits.h"
 #include "compress/coding/index_section.h"

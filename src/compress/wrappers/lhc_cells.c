@@ -2,7 +2,6 @@
 #include "compress/wrappers/lhc_cells.h"
 
 #include "compress/coding/bits.h"
-#include "compress/kernels/compress_kernels.h"
 #include "compress/kernels/top_collect.h"
 #include "compress/operand.h"
 

@@ -1,7 +1,6 @@
 /* lhc over all nodes. A cell modulo 2^64 travels as three numbers of 22 bits, whose sums have space for the carries.
  */
 #include "compress/wrappers/lhc_collective.h"
-#include "compress/coding/bits.h"
 #include "compress/frames/reals_frame.h"
 #include "compress/frames/stage_fields.h"
 #include "compress/kernels/compress_kernels.h"

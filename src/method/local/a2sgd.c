@@ -13,7 +13,6 @@
  *
  * Bhattacharya, Yu, Chowdhury, IEEE CLUSTER 2021, arXiv:2006.07405.
  */
-#include "method/automatic.h"
 #include "method/parallel/optimiser.h"
 
 enum { PER_MODEL, PER_LAYER };

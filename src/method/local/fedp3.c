@@ -10,7 +10,6 @@
  *
  * Yi, Gazagnadou, Richtarik, Lyu, ICLR 2024, arXiv:2404.09816, without its accounting of privacy.
  */
-#include "method/automatic.h"
 #include "method/parallel/optimiser.h"
 
 enum { LAYERS_MAX = 16 };

@@ -1,7 +1,5 @@
 #include "method/parallel/paced_steps.h"
 
-#include "method/automatic.h"
-
 #include <math.h>
 
 /* A smaller work or weight counts as none, because its inverse may not fit into a float. */

@@ -17,7 +17,6 @@
  *
  * Xian, Huang, Huang, ICDM 2022, arXiv:2210.07454.
  */
-#include "method/automatic.h"
 #include "method/parallel/optimiser.h"
 
 #include <math.h>

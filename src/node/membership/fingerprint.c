@@ -13,7 +13,6 @@
 #include "swarm/plugins.h"
 #include "topology/graph_paths.h"
 
-#include <p2popt/unstable/listing.h>
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
 

@@ -1,5 +1,4 @@
 /* Makes and destroys the components of a node, and connects them with the driver. */
-#include "aggregate/aggregator_family.h"
 #include "attack/attack_filter.h"
 #include "attack/honest_optimum.h"
 #include "base/fail.h"

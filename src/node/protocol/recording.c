@@ -3,7 +3,6 @@
 #include "base/fail.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/verdict.h"
-#include "problem/problems.h"
 
 #include <math.h>
 #include <p2popt/local.h>
