@@ -34,9 +34,10 @@ class ToleranceWarning(RuntimeWarning):
 
 
 def _automatic_options(row: Any) -> list[list[str]]:
-    """Return the names of each option of a problem whose default is auto."""
+    """Return the names of each option of a problem whose default is auto. A penalty that excludes 0 is left out."""
     options = itertools.takewhile(lambda option: option.key, (row.options[i] for i in itertools.count()))
-    return [text(option.key).split("|") for option in options if text(option.value) == "auto"] if row.options else []
+    automatic = (option for option in options if text(option.value) == "auto" and text(option.min) != "(0")
+    return [text(option.key).split("|") for option in automatic] if row.options else []
 
 
 def for_table(problem: str) -> str:

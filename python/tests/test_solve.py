@@ -53,6 +53,11 @@ def test_rows_have_equal_weights_and_an_intercept_by_default(problem):
     assert_allclose(p2popt.solve(X[:11], labels, problem, nodes=7, tolerance=1e-14).x, expected, atol=1e-5)
 
 
+def test_rvfl_chooses_its_own_penalty():
+    fit = p2popt.solve(X, Y > np.median(Y), "rvfl:hidden=20", nodes=2, method="gd", topology="star", rounds=5)
+    assert fit.model.kind == "rvfl"
+
+
 def test_a_run_starts_from_a_model():
     first = p2popt.solve(X, Y, RIDGE, nodes=3)
     again = p2popt.solve(X, Y, RIDGE, nodes=2, start=first.model, method="dgd:step=1e-12", rounds=1)

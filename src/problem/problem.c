@@ -81,13 +81,22 @@ option_named(const p2p_problem *self, const char *key)
     return option != NULL ? (char *)self->state + option->offset : NULL;
 }
 
+/* Returns NULL if the problem has no penalty. Also if it excludes 0, because its `open` then chooses the penalty. */
+static double *
+usual_penalty(const p2p_problem *self)
+{
+    const p2p_option *option = p2pi_option_find(self->vt->entry.options, p2pi_span_of("lambda"));
+
+    return option != NULL && option->min[0] != '(' ? option_named(self, "lambda") : NULL;
+}
+
 /* A table gets the model of statistical software. Other data keep that of the papers, whose optima are recorded. */
 static p2p_status
 complete_options(p2p_problem *self)
 {
     const int is_table = self->data != NULL && self->data->whole->is_user_table;
     int64_t *weights = option_named(self, "weights"), *intercept = option_named(self, "intercept");
-    double *lambda = option_named(self, "lambda");
+    double *lambda = usual_penalty(self);
     char canonical[P2PI_SPEC_MAX];
 
     self->may_weigh_samples = weights != NULL && *weights != P2PI_WEIGHTS_NODES;

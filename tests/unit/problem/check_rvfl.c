@@ -149,6 +149,32 @@ START_TEST(shards_of_a_file_have_the_range_of_all)
 }
 END_TEST
 
+static void
+readout_of(const char *spec, p2p_data *data, double w[40])
+{
+    p2p_problem *problem;
+
+    ck_ok(p2p_problem_new(&problem, spec, data, P2P_F64, 0, 1, 7));
+    ck_ok(p2p_problem_start(problem, (p2p_vec){ w, 40, P2P_F64 }));
+    p2p_problem_destroy(&problem);
+}
+
+/* The default penalty of a regression is 0 for a table, and 1e-3 for other data. Four rows are too few for the folds. */
+START_TEST(a_node_chooses_lambda_itself)
+{
+    const char *path = _i ? "x.csv" : "x.svm";
+    double chosen[40], given[40];
+    p2p_data *data;
+
+    write_text(path, _i ? "a,y\n2,0\n4,1\n6,0\n8,1\n" : "0 1:2\n1 1:4\n0 1:6\n1 1:8\n");
+    ck_ok(p2p_data_read(&data, path, NULL));
+    readout_of("rvfl:hidden=20", data, chosen);
+    readout_of("rvfl:hidden=20,lambda=1", data, given);
+    ck_assert_mem_eq(chosen, given, sizeof given);
+    p2p_data_destroy(&data);
+}
+END_TEST
+
 Suite *
 rvfl_suite(void)
 {
@@ -158,6 +184,7 @@ rvfl_suite(void)
     tcase_add_test(tc, averages_know_more_than_nodes);
     tcase_add_test(tc, features_are_scaled_by_their_range);
     tcase_add_test(files, shards_of_a_file_have_the_range_of_all);
+    tcase_add_loop_test(files, a_node_chooses_lambda_itself, 0, 2);
     tcase_add_checked_fixture(files, enter_folder, leave_folder);
     suite_add_tcase(suite, tc);
     suite_add_tcase(suite, files);
