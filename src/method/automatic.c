@@ -12,12 +12,14 @@ p2pi_if_auto(double *value, double chosen)
 void
 p2pi_unwrap(p2p_text *text)
 {
-    const size_t len = strlen(text->s);
+    size_t len = strlen(text->s);
 
-    if (len < 2 || text->s[0] != '(' || text->s[len - 1] != ')')
-        return;
-    memmove(text->s, text->s + 1, len - 2);
-    text->s[len - 2] = '\0';
+    if (len >= 2 && text->s[0] == '(' && text->s[len - 1] == ')')
+        memmove(text->s, text->s + 1, len -= 2);
+    /* A spec without options may end with a colon. */
+    if (len > 1 && text->s[len - 1] == ':')
+        len--;
+    text->s[len] = '\0';
 }
 
 int

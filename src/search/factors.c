@@ -4,6 +4,7 @@
 #include "base/fail.h"
 #include "base/option_value.h"
 #include "method/method_family.h"
+#include "problem/prox.h"
 
 #include <stdlib.h>
 
@@ -38,8 +39,11 @@ swarm_fits(const p2pi_engine_config *c)
 static int
 options_fit(const p2p_method_options *o)
 {
+    p2pi_prox prox;
+
     return !(o->step > 0) && o->clip == 0 && o->clip_value == 0 &&
-           (o->prox.s[0] == '\0' || strcmp(o->prox.s, "none") == 0);
+           (o->prox.s[0] == '\0' ||
+            (p2pi_prox_parse(&prox, p2pi_span_of(o->prox.s)) == P2P_OK && p2pi_prox_is_free(&prox)));
 }
 
 /* A quadratic does not predict the step size of other optimisers. That of Adam depends on the scale of x. */

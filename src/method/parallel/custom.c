@@ -2,6 +2,8 @@
 #include "method/parallel/flat_onebit.h"
 #include "method/parallel/sources.h"
 
+#include <p2popt/unstable/spec_traits.h>
+
 enum { GRADIENT, MOMENTUM, GLOBAL_MOMENTUM, LOCAL_MOMENTUM, DELTA, GATE };
 enum { HUB, HUB_MODEL, MAJORITY, FLAT_ONEBIT, ALL_REDUCE };
 enum { PLAIN, SHIFT };
@@ -68,7 +70,7 @@ check_collective(const custom *self, const p2p_context *m)
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\": votes have no memory: use collective=hub or all-reduce, or ef=no",
                         m->setting->method);
-    if (votes && strcmp(p2pi_up_spec(&self->as.base, m), "identity") != 0)
+    if (votes && (p2p_spec_traits("compressor", p2pi_up_spec(&self->as.base, m)) & P2P_SPEC_COMPRESSES))
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\": votes are one bit per entry: compressor \"%s\" would have no effect; leave "
                         "it out, or use collective=hub or all-reduce",

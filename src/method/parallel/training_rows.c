@@ -12,6 +12,7 @@
  */
 #include "method/parallel/compose.h"
 
+#include <p2popt/unstable/spec_traits.h>
 #include <stdio.h>
 
 #define COMMON(step, optimiser, up) P2PI_LR(step), P2PI_OPTIMISER(optimiser), P2PI_CLIP, P2PI_UP(up)
@@ -74,8 +75,8 @@ static double
 choose_nesterov(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {
     p2pi_compose *self = instance;
-    const int lossless =
-        (c->traits & P2P_LOSSLESS) && strcmp(self->up_spec.s, "identity") == 0 && p2pi_down_is_exact(self);
+    const int compresses = (p2p_spec_traits("compressor", self->up_spec.s) & P2P_SPEC_COMPRESSES) != 0;
+    const int lossless = (c->traits & P2P_LOSSLESS) && !compresses && p2pi_down_is_exact(self);
     const int exact = lossless && at->batch == 0 && !p2pi_is_robust(at);
 
     return p2pi_optimiser_auto_beta(&self->optimiser_options, at, exact && p2p_is_auto(self->common.step));

@@ -69,6 +69,29 @@ START_TEST(another_spelling_gives_the_same_run)
 }
 END_TEST
 
+/* The handshake compares the options of a method as text, so only the runs are equal. */
+START_TEST(another_spelling_within_a_method_gives_the_same_run)
+{
+    static const char *const methods[][2] = {
+        { "nesterov", "nesterov:up=identity:" },
+        { "nesterov", "nesterov:up=(identity:vt=auto)" },
+        { "compose:collective=majority,step=0.01", "compose:collective=majority,step=0.01,up=(identity:vt=auto)" },
+        { "3lc:up=threelc", "3lc:up=(threelc:)" },
+        { "nids:prox=none", "nids:prox=none:" },
+    };
+    static outcome of[2];
+
+    for (size_t k = 0; k < 2; k++) {
+        p2p_swarm *s = swarm_of(4, KEYS("topology=complete", "problem=quadratic:dim=6", "rounds=5"));
+
+        ck_ok(p2p_swarm_set(s, "method", methods[_i][k]));
+        ck_ok(simulate(s, &ideal, &of[k]));
+        p2p_swarm_destroy(&s);
+    }
+    ck_assert_mem_eq(of[0].x, of[1].x, sizeof of[0].x);
+}
+END_TEST
+
 START_TEST(another_spelling_keeps_the_masks)
 {
     p2p_swarm *s = swarm_of(3, KEYS("topology=complete:", "method=newton:", "shard=own:", "aggregator=mean:",
@@ -145,6 +168,7 @@ spellings_suite(void)
     TCase *tc = tcase_create("spellings");
 
     tcase_add_loop_test(tc, another_spelling_gives_the_same_run, 0, sizeof spellings / sizeof *spellings);
+    tcase_add_loop_test(tc, another_spelling_within_a_method_gives_the_same_run, 0, 5);
     tcase_add_test(tc, another_spelling_keeps_the_masks);
     tcase_add_test(tc, another_spelling_keeps_the_defaults_of_other_keys);
     tcase_add_loop_test(tc, no_row_depends_on_a_colon_or_on_a_written_default, 0, P2P_FAMILY_COUNT);
