@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import inspect
 import numbers
 import re
 import signal
@@ -90,6 +91,23 @@ def _refuse_init(cls: type) -> None:
         )
 
 
+_callback_code: set[Any] = set()
+
+
+def node_callback(function: Callable[..., Any]) -> Callable[..., Any]:
+    """Mark a function that a node may call."""
+    _callback_code.add(function.__code__)
+    return function
+
+
+def is_in_callback() -> bool:
+    """The stack decides, because the handler of a signal can run before the first line of a callback."""
+    frame = inspect.currentframe()
+    while frame is not None and frame.f_code not in _callback_code:
+        frame = frame.f_back
+    return frame is not None
+
+
 class Registration:
     """A name in the library, which keeps it until the process ends. A class that is defined again takes it over."""
 
@@ -120,7 +138,7 @@ class Registration:
             status = keep(error.with_traceback(traceback), self.place)
             return status if signature.startswith("p2p_status") else None
 
-        self._borrowed.append(ffi.callback(signature, function, onerror=on_error))
+        self._borrowed.append(ffi.callback(signature, node_callback(function), onerror=on_error))
         return self._borrowed[-1]
 
     def define(self, cls: type) -> None:

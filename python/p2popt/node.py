@@ -18,7 +18,7 @@ from numpy.typing import ArrayLike
 
 from ._launch import interruptible
 from ._library import array_of, ffi, lib, sized, text, vector
-from ._member import delayed_interrupt
+from ._member import delayed_interrupt, is_in_callback, node_callback
 from .errors import InvalidArgument, RunEnded, check
 from .swarm import Swarm
 
@@ -36,6 +36,7 @@ def _defer(_class: type, error: BaseException, _traceback: Any) -> None:
 
 
 @ffi.callback("void(void *, int, size_t, const char *)", onerror=_defer)
+@node_callback
 def log_callback(_user: Any, level: int, rank: int, line: Any) -> None:
     _logger.log(_LEVELS[level], "node %d: %s", rank, text(line))
 
@@ -71,7 +72,10 @@ def _disconnect(node: Any, then: Callable[[int], None]) -> None:
         lib.p2p_node_suspend(node)
     error = sys.exception() or getattr(sys, "last_value", None)
     linger, patience = (0.3, 5) if isinstance(error, KeyboardInterrupt) else (60, None)
-    interruptible(lambda: then(lib.p2p_node_disconnect(node, linger)), patience)
+    if is_in_callback():  # another thread would wait for ever until the callback returns
+        then(lib.p2p_node_disconnect(node, linger))
+    else:
+        interruptible(lambda: then(lib.p2p_node_disconnect(node, linger)), patience)
 
 
 def _destroy(handle: Any, process: int, cleanup: contextlib.ExitStack, *borrowed: Any) -> None:

@@ -1,5 +1,6 @@
 """Swarm and Node."""
 
+import logging
 import os
 import signal
 import subprocess
@@ -54,6 +55,30 @@ def test_ctrl_c_ends_the_wait_for_the_last_messages(call):
         os.kill(nodes[1].pid, signal.SIGSTOP)
         frozen.set()
         assert nodes[0].result(patience=50) == "interrupted"  # the messages may take 60 seconds
+
+
+def test_a_callback_cannot_disconnect_its_node():
+    """A handler of a signal may also run within a callback."""
+
+    def refusals(swarm):
+        errors = []
+
+        class Leaving(logging.Handler):
+            def emit(self, _record):
+                try:
+                    node.disconnect()
+                except p2popt.InvalidArgument as error:
+                    errors.append(str(error))
+
+        with p2popt.Node(swarm, np.zeros(2), np.ones(2)) as node:
+            logging.getLogger("p2popt").setLevel(logging.DEBUG)
+            logging.getLogger("p2popt").addHandler(Leaving())
+            while node.next():
+                pass
+            return set(errors)
+
+    for errors in run(refusals, local_swarm(2, method="sgd:step=1", rounds=2, search=False)):
+        assert errors == {"p2p_node_disconnect: a callback of the node must not call this function"}
 
 
 @pytest.mark.parametrize("mu", [1e-3, 0])
