@@ -377,7 +377,7 @@ Suite *
 signals_suite(void)
 {
     Suite *suite = suite_create("signals");
-    TCase *tc = tcase_create("signals"), *pipes = tcase_create("pipes");
+    TCase *tc = tcase_create("signals"), *parts = tcase_create("parts");
 
     tcase_add_checked_fixture(tc, set_up, tear_down);
     tcase_add_test(tc, nodes_are_made_and_destroyed);
@@ -385,14 +385,14 @@ signals_suite(void)
     tcase_add_test(tc, a_swarm_runs_in_threads);
     tcase_add_test(tc, a_node_is_asked);
     tcase_add_test(tc, a_signal_does_not_repeat_a_request);
-    tcase_add_loop_test(tc, two_sites_meet, 0, 2);
     tcase_add_test(tc, a_signal_does_not_shorten_a_pause);
     suite_add_tcase(suite, tc);
-    tcase_set_tags(pipes, "all-parts");
-    tcase_add_checked_fixture(pipes, set_up, tear_down);
-    tcase_add_test(pipes, an_array_passes_through_a_pipe);
-    tcase_add_test(pipes, texts_are_read_from_a_pipe);
-    tcase_add_test(pipes, a_record_is_written_to_a_pipe);
-    suite_add_tcase(suite, pipes);
+    tcase_set_tags(parts, "all-parts");
+    tcase_add_checked_fixture(parts, set_up, tear_down);
+    tcase_add_loop_test(parts, two_sites_meet, 0, 2);
+    tcase_add_test(parts, an_array_passes_through_a_pipe);
+    tcase_add_test(parts, texts_are_read_from_a_pipe);
+    tcase_add_test(parts, a_record_is_written_to_a_pipe);
+    suite_add_tcase(suite, parts);
     return suite;
 }
