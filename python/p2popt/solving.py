@@ -16,7 +16,7 @@ from ._library import ffi, lib, pointer, sized, text
 from ._swarm_run import SwarmRun
 from .errors import Diverged, Error, InvalidArgument, NotSupported, check, new
 from .model import Model
-from .swarm import Swarm
+from .swarm import Swarm, canonical_spec
 from .topology import Topology
 
 if TYPE_CHECKING:
@@ -287,7 +287,7 @@ def solve(
     if "method" not in settings:
         _choose(swarm, objective, [*settings, "tolerance", *([] if rounds is None else ["rounds"])], transport)
     run = SwarmRun(swarm, objective, transport, byzantine, is_byzantine, _handle_of(start, X))
-    if lib.p2p_problem_is_plain_fit(_first_problem(objective)) and swarm._canonical("method") != "newton":
+    if lib.p2p_problem_is_plain_fit(_first_problem(objective)) and canonical_spec(swarm, "method") != "newton":
         _minimum(objective)  # only newton finds out by itself that a fit does not exist
     result = Result(run, objective, swarm, means)
     _warn_of_small_shares(result._shares, is_byzantine)

@@ -89,10 +89,6 @@ class Swarm:
         if seat:
             check(lib.p2p_swarm_copy_nodes(self.handle, seat.nodes))
 
-    def _canonical(self, key: str) -> str:
-        """The spec of a key, which is the same for all its spellings."""
-        return text(lib.p2p_swarm_spec(self.handle, key.encode()).s)
-
     @classmethod
     def read(cls, file: Path, key: Path | None = None, **arguments: Any) -> "Swarm":
         """Read a description of `p2popt init`. Arguments and errors are those of `Swarm`."""
@@ -267,3 +263,8 @@ class Swarm:
             if text(pair.public_key) not in keys:
                 raise Refused(f"{self.key}: no node of the swarm description has this key")
             return keys.index(text(pair.public_key))
+
+
+def canonical_spec(swarm: Swarm, key: str) -> str:
+    """Return the spec of a key, which is the same for all its spellings."""
+    return text(lib.p2p_swarm_spec(swarm.handle, key.encode()).s)

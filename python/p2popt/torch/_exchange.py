@@ -20,7 +20,7 @@ from .._library import lib
 from ..compressor import Compressor
 from ..errors import NotSupported, RunEnded, check
 from ..node import Node, Report
-from ..swarm import Swarm
+from ..swarm import Swarm, canonical_spec
 from ._buffers import Buffers
 from ._handover import Handover
 from ._mistakes import OTHER_FILE, OTHER_WEIGHTS, logger
@@ -51,7 +51,7 @@ def describe(swarm: Swarm) -> Swarm:
     if float(swarm["every"]) > 0:
         raise NotSupported(f"every {swarm['every']} s: DataParallel has no local steps: use p2popt.torch.Optimizer")
     for key, allowed in ("method", "sgd"), ("topology", "complete"):
-        if chosen._canonical(key) != allowed:
+        if canonical_spec(chosen, key) != allowed:
             raise NotSupported(
                 f"{key} {swarm[key]}: DataParallel averages the gradients of all nodes: leave out this key, "
                 "or use p2popt.torch.Optimizer for local steps and gossip"

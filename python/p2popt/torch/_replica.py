@@ -12,7 +12,7 @@ import torch
 from .._library import lib
 from ..errors import NotSupported, RunEnded
 from ..node import Node
-from ..swarm import Swarm
+from ..swarm import Swarm, canonical_spec
 from ._mistakes import OTHER_WEIGHTS, SAME_BATCHES, logger
 from ._selection import Selection
 from ._untrained import Constants, Statistics, classify_buffers
@@ -37,7 +37,7 @@ def _size_of_step(optimizer: torch.optim.Optimizer) -> float:
 
 
 def adapt(swarm: Swarm, vector: Vector) -> Swarm:
-    if len(swarm) == 2 and swarm._canonical("topology") in ("ring", "path"):
+    if len(swarm) == 2 and canonical_spec(swarm, "topology") in ("ring", "path"):
         swarm = swarm.replace(topology="complete")  # the same graph, but neither node depends on the other
     # A node that joins gets the whole model from each neighbour. No sign of life arrives during this transfer.
     transfer = min(len(swarm), 8) * vector.x.nbytes // _SLOW_LINK
