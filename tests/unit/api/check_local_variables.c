@@ -61,6 +61,18 @@ START_TEST(the_automatic_choice_is_admm_on_the_same_graph)
 }
 END_TEST
 
+START_TEST(there_is_no_common_gradient)
+{
+    double x[1] = { 0 }, g[1];
+    p2p_problem *problem;
+
+    ck_ok(p2p_problem_local(&problem, &table, NULL));
+    ck_fails(p2p_problem_grad(problem, (p2p_view){ x, 1, P2P_F64 }, NULL, 0, (p2p_vec){ g, 1, P2P_F64 }), P2P_ENOTSUP,
+             "a problem with local variables has no common gradient");
+    p2p_problem_destroy(&problem);
+}
+END_TEST
+
 Suite *
 local_suite(void)
 {
@@ -69,6 +81,7 @@ local_suite(void)
 
     tcase_add_test(tc, a_node_gives_its_own_variables);
     tcase_add_test(tc, the_automatic_choice_is_admm_on_the_same_graph);
+    tcase_add_test(tc, there_is_no_common_gradient);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -15,6 +15,12 @@ START_TEST(controls_are_not_quoted)
 }
 END_TEST
 
+START_TEST(a_lack_of_memory_names_the_size)
+{
+    ck_fails(p2pi_fail_memory("topology", 4096), P2P_ENOMEM, "topology: no memory for 4096 bytes");
+}
+END_TEST
+
 START_TEST(a_long_message_is_cut)
 {
     char text[4000];
@@ -33,6 +39,7 @@ fail_suite(void)
     TCase *tc = tcase_create("message");
 
     tcase_add_test(tc, controls_are_not_quoted);
+    tcase_add_test(tc, a_lack_of_memory_names_the_size);
     tcase_add_test(tc, a_long_message_is_cut);
     suite_add_tcase(suite, tc);
     return suite;
