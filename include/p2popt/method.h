@@ -73,6 +73,7 @@ typedef struct {
     size_t roots;                         /* 1 on a star, `nodes` on a complete graph; 0: the graph has no root */
     double noise;        /* energy that the channel adds to a mix with the neighbours, over ||x||^2 */
     double least_weight; /* minimum of |w_ij| over all edges, if W is constant */
+    int robust;          /* 1: the aggregator is not the mean */
 } p2p_setting;
 
 /**

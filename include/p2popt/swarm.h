@@ -70,7 +70,7 @@ P2P_API p2p_status p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const c
  *
  * From then on the description is fixed: p2p_swarm_set and p2p_swarm_add fail with P2P_EINVAL. Without nodes, the
  * topology's spec or file says how many there are.
- * @return P2P_OK; errors of p2p_topology_new; P2P_EPARSE for a spec that does not parse, with file:line if read.
+ * @return P2P_OK; errors of p2p_topology_new, with file:line if the description was read.
  */
 P2P_API p2p_status p2p_swarm_topology(p2p_swarm *self, const p2p_topology **out);
 

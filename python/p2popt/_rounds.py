@@ -10,7 +10,7 @@ from typing import Any, Coroutine, Generator
 import numpy as np
 from numpy.typing import ArrayLike
 
-from ._library import array_of, ffi, lib, text, vector
+from ._library import array_of, ffi, lib, vector
 from ._member import vector_of
 from ._random import Random
 from .errors import check
@@ -58,7 +58,7 @@ class Context:
         self.L, self.mu, self.gap = at.smoothness, at.convexity, at.gap
         self.omega, self.delta = constants[0].omega, constants[0].delta
         self.round, self._random, self._seed = 0, None, at.seed
-        self._is_robust = text(at.aggregator) != "mean"
+        self._is_robust = bool(at.robust)
         self._m = None  # the p2p_context, while a function of the method runs
         self._status = lib.P2P_OK  # of the last call of the library
         self._draws = 0  # number of the next minibatch

@@ -83,7 +83,8 @@ describe_setting(p2pi_part *part, const p2pi_engine_config *config)
                                    .smoothness = config->smoothness,
                                    .convexity = config->convexity,
                                    .batch = config->batch.size,
-                                   .shuffle = config->batch.shuffle };
+                                   .shuffle = config->batch.shuffle,
+                                   .robust = part->comm.screening.robust };
     describe_graph(&part->setting, &part->comm.group, config->figures);
     if (part->comm.channel != NULL)
         part->setting.noise =

@@ -23,15 +23,9 @@ p2pi_unwrap(p2p_text *text)
 }
 
 int
-p2pi_is_robust(const p2p_setting *at)
-{
-    return strcmp(at->aggregator, "mean") != 0;
-}
-
-int
 p2pi_may_oscillate(const p2p_setting *at)
 {
-    return p2pi_is_robust(at) && at->roots != at->nodes;
+    return at->robust && at->roots != at->nodes;
 }
 
 double

@@ -54,8 +54,6 @@ p2p_status p2pi_mixing_step(p2p_context *m, double factor, double limit, double 
 void p2pi_if_auto(double *value, double chosen);
 /** Remove parentheses that enclose the whole text. */
 void p2pi_unwrap(p2p_text *text);
-/** Returns 1 if the aggregator is not the mean. */
-int p2pi_is_robust(const p2p_setting *at);
 /**
  * Returns 1 if the aggregator is robust and the graph is not complete. The aggregator can discard the own iterate. On a
  * bipartite graph, it then acts like the eigenvalue -1 of W.

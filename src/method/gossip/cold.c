@@ -102,7 +102,7 @@ step_factor(const cold *self, const p2p_setting *at, p2pi_compressor_class loss)
 
     if (is_biased(loss))
         return mu > 0 ? fmin(1, fmax(0.1, sqrt(self->dual * at->gap * L / mu))) : 1;
-    return at->batch == 0 && L > 0 && !p2pi_is_robust(at) ? fmin(1.9, 2 / (1 + mu / L)) : 1;
+    return at->batch == 0 && L > 0 && !at->robust ? fmin(1.9, 2 / (1 + mu / L)) : 1;
 }
 
 /* The optimistic operator halves the stable step size, and compression reduces it further. */
@@ -168,7 +168,7 @@ choose_decay(cold *self, p2p_context *m)
     const double mu = m->setting->convexity;
 
     /* With a robust aggregator, nodes may have different L and mu. They need the same decay, and adapt their ranges. */
-    if (p2pi_is_robust(m->setting)) {
+    if (m->setting->robust) {
         self->decay = 0.99;
         return P2P_OK;
     }

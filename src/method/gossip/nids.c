@@ -80,7 +80,7 @@ nids_start(void *instance, p2p_context *m)
                         "lazy=%g: the smallest eigenvalue of (1 - lazy) I + lazy W is %.4f, expected above "
                         "-1/3: use lazy below %.4f, or mixing weights with a larger diagonal (lazy)",
                         self->lazy, least, 4 / (3 * beta));
-    if (p2pi_is_robust(m->setting) && self->lazy >= 2.0 / 3)
+    if (m->setting->robust && self->lazy >= 2.0 / 3)
         return p2p_fail(
             P2P_ENOTSUP,
             "lazy=%g diverges if aggregator \"%s\" discards the own iterate: expected lazy below 2/3, as in nids",
