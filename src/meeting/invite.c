@@ -157,7 +157,7 @@ open_next(invitation *self)
         return P2P_OK;
     snprintf(listen, sizeof listen, "%s", m->listen != NULL ? m->listen : r->cards[0].endpoint);
     if (!p2pi_ticket_is_address(listen))
-        return p2p_fail(P2P_EINVAL, "listen \"%.80s\": expected tcp://ADDRESS:PORT", listen);
+        return p2p_fail(P2P_EINVAL, "`listen` \"%.80s\": expected tcp://ADDRESS:PORT", listen);
     if ((self->has_second_port = is_running))
         p2pi_generation_second_port(listen, sizeof listen);
     return p2pi_listener_bind(&m->listen_fd, listen, 1);

@@ -52,7 +52,7 @@ check_ticket(const guest *self)
         return p2p_fail(P2P_EREFUSED, "the ticket expired %s ago, by the clock of this machine: ask for a new one",
                         p2p_quantity_format(P2P_TIME, age).s);
     if (self->ticket.needs_table && self->meeting.data == NULL)
-        return p2p_fail(P2P_EINVAL, "the ticket is for a site with a table: expected p2popt join TICKET FILE");
+        return p2p_fail(P2P_EINVAL, "the ticket is for a site with a table: expected a join with the member `data`");
     if (!self->ticket.needs_table && self->meeting.data != NULL)
         return p2p_fail(P2P_EINVAL, "%s: the ticket is for a swarm without tables: expected no file",
                         self->meeting.data);

@@ -71,7 +71,7 @@ listen_as(p2p_meeting *m, const char *host, char endpoint[ENDPOINT_SIZE])
         return p2p_fail(P2P_EINVAL,
                         "host \"%.80s\": expected HOST[:PORT] at which the others reach this site, or nat", host);
     if (m->listen != NULL && !(strncmp(m->listen, "tcp://", 6) == 0 && p2pi_endpoint_is(m->listen)))
-        return p2p_fail(P2P_EINVAL, "listen \"%.80s\": expected tcp://ADDRESS:PORT", m->listen);
+        return p2p_fail(P2P_EINVAL, "`listen` \"%.80s\": expected tcp://ADDRESS:PORT", m->listen);
     if (m->listen != NULL)
         st = p2pi_listener_bind(&m->listen_fd, m->listen, 1);
     else

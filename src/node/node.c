@@ -56,7 +56,8 @@ check_link(const p2p_node_config *config)
     if (listen == NULL)
         return p2p_fail(P2P_EINVAL, "node %zu has no endpoint", config->rank);
     if (!p2pi_endpoint_is(listen) && !p2pi_endpoint_is_outbound(listen))
-        return p2p_fail(P2P_EINVAL, "node %zu: listen \"%.80s\": expected " P2PI_ENDPOINT_FORM, config->rank, listen);
+        return p2p_fail(P2P_EINVAL, "node %zu: `listen` \"%.80s\": expected " P2PI_ENDPOINT_FORM, config->rank,
+                        listen);
     st = check_local(config->swarm, config->rank, listen);
     for (size_t i = 0; i < near.degree && st == P2P_OK; i++)
         st = check_local(config->swarm, near.peers[i], p2p_swarm_endpoint(config->swarm, near.peers[i]));

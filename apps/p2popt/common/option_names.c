@@ -55,6 +55,7 @@ static const char *const settings[][2] = {
     { "`relay`", "--relay" },
     { "`resume`", "--resume" },
     { "a join with `previous`", "p2popt join --into" },
+    { "a join with the member `data`", "p2popt join TICKET FILE" },
     { "an invitation with `previous`", "p2popt invite --into" },
 };
 
