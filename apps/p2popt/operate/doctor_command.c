@@ -11,7 +11,7 @@
 #include <zmq.h>
 
 enum { OPTION_JSON = 256 };
-enum { NODE_FILES = 1024, NODE_SOCKETS = 256 /* what a node of some dozen neighbours is at ease with */ };
+enum { NODE_FILES = 1024 /* what a node of some dozen neighbours is at ease with */ };
 
 typedef enum { GOOD, WARNING, BAD } verdict;
 
@@ -121,23 +121,6 @@ look_at_files(void)
     return f;
 }
 
-static finding
-look_at_sockets(void)
-{
-    finding f = { "sockets", GOOD, "", NULL };
-    void *context = zmq_ctx_new();
-    int most = context != NULL ? zmq_ctx_get(context, ZMQ_SOCKET_LIMIT) : 0;
-
-    if (context != NULL)
-        zmq_ctx_term(context);
-    snprintf(f.found, sizeof f.found, "%d in a process at most", most);
-    if (most < NODE_SOCKETS) {
-        f.verdict = WARNING;
-        f.advice = "too few: a node needs two sockets for each neighbour";
-    }
-    return f;
-}
-
 /* ---- the command */
 
 static void
@@ -162,8 +145,8 @@ print_json(const finding *findings, size_t count)
 static int
 run(int argc, char **argv)
 {
-    static finding (*const looks[])(void) = { look_at_processor, look_at_blas,  look_at_zmq,
-                                              look_at_sodium,    look_at_files, look_at_sockets };
+    static finding (*const looks[])(void) = { look_at_processor, look_at_blas, look_at_zmq, look_at_sodium,
+                                              look_at_files };
     enum { LOOKS = sizeof looks / sizeof *looks };
     finding findings[LOOKS];
     int opt, as_json = 0, bad = 0;
