@@ -96,13 +96,6 @@ static const p2pi_summary votes[] = {
 
 /* ---- rounds */
 
-static uint32_t
-first_round(const p2pi_machine *self, uint32_t model)
-{
-    (void)self, (void)model;
-    return 0;
-}
-
 static void
 start(p2pi_machine *self, int joining)
 {
@@ -268,19 +261,7 @@ detect_end(p2pi_machine *self)
     (void)self;
 }
 
-static void
-follow_end(p2pi_machine *self, uint32_t round)
-{
-    (void)self, (void)round;
-}
-
 /* ---- progress */
-
-static uint64_t
-position(const p2pi_machine *self)
-{
-    return p2pi_sums_number(self->sums);
-}
 
 static uint64_t
 vectors_sent(const p2pi_machine *self)
@@ -288,6 +269,7 @@ vectors_sent(const p2pi_machine *self)
     return (uint64_t)llround(p2pi_engine_counts(self->engine).vectors);
 }
 
+/* Only the start, the bye and the means of the other modes call first_round, follow_end and position. */
 const p2pi_mode p2pi_masked_mode = {
     .handler = P2PI_MASKED_HANDLER,
     .why_no_bound = "the run is masked, and the method does not test its own iterate",
@@ -296,7 +278,6 @@ const p2pi_mode p2pi_masked_mode = {
     .hides_errors = 1,
     .assemble = p2pi_masked_start_assemble,
     .advance_start = p2pi_masked_start_advance,
-    .first_round = first_round,
     .start = start,
     .ready = ready,
     .prepare = prepare,
@@ -308,7 +289,5 @@ const p2pi_mode p2pi_masked_mode = {
     .drop = drop,
     .restore = restore,
     .detect_end = detect_end,
-    .follow_end = follow_end,
-    .position = position,
     .vectors_sent = vectors_sent,
 };
