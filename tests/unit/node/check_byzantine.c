@@ -2,6 +2,7 @@
  * Whole swarms with attackers in them, on quadratics f_i(x) = 1/2 sum_k D_k (x_k - c_ik)^2 that are similar: what
  * honest nodes reach by rules, and by the mean.
  */
+#include "attack/hostile_link.h"
 #include "node/protocol/components.h"
 #include "swarms.h"
 
@@ -460,6 +461,40 @@ START_TEST(halves_find_each_other_again)
 }
 END_TEST
 
+/* ---- the link of an attacker */
+
+static const p2pi_packet *replied;
+
+static int
+keep_reply(p2pi_link *link, p2pi_packet *packet)
+{
+    (void)link;
+    replied = packet;
+    return 1;
+}
+
+/* Replies are refusals and health records, and no attack changes them. */
+START_TEST(a_silent_attacker_still_replies)
+{
+    static const p2pi_link_vt only_replies = { .reply = keep_reply };
+    uint8_t bytes[P2PI_HEADER_BYTES];
+    p2pi_packet packet = { .bytes = bytes, .len = sizeof bytes };
+    p2pi_link inner = { &only_replies }, *link;
+    p2pi_hostile_link hostile;
+    p2pi_role *role;
+
+    ck_ok(p2pi_role_new(&role, "silent", 4, 1));
+    link = p2pi_hostile_link_wrap(&hostile, &inner, role, 10);
+    p2pi_header_write(&(p2pi_header){ .kind = P2PI_DATA, .sender = 1 }, bytes);
+    ck_assert_int_eq(link->vt->send(link, 0, &packet), 1);
+    p2pi_header_write(&(p2pi_header){ .kind = P2PI_HEALTH, .sender = 1 }, bytes);
+    ck_assert_int_eq(link->vt->reply(link, &packet), 1);
+    ck_assert_ptr_eq(replied, &packet);
+    p2pi_hostile_link_clear(&hostile);
+    p2pi_role_destroy(&role);
+}
+END_TEST
+
 /* ---- what is asked for */
 
 START_TEST(attackers_are_parsed)
@@ -530,6 +565,7 @@ byzantine_suite(void)
     tcase_add_test(tc, a_request_to_all_ends_all_after_one_round);
     tcase_add_test(tc, a_request_to_one_ends_that_one);
     tcase_add_test(tc, halves_find_each_other_again);
+    tcase_add_test(tc, a_silent_attacker_still_replies);
     tcase_add_test(tc, attackers_are_parsed);
     tcase_add_loop_test(tc, impossible_attacks_are_refused, 0, 4);
     suite_add_tcase(suite, tc);
