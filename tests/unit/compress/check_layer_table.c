@@ -2,6 +2,7 @@
 #include "runner.h"
 
 #include "compress/wrappers/layer_table.h"
+#include "compress/wrappers/layers.h"
 
 #include <p2popt/compressor.h>
 #include <stdio.h>
@@ -77,6 +78,49 @@ START_TEST(choices_are_of_layers_that_there_are)
 }
 END_TEST
 
+START_TEST(each_layer_has_a_codec)
+{
+    const p2p_shape shape = { 50, P2P_F64, 1 };
+    p2pi_arena *arena;
+    p2pi_codec *c;
+
+    ck_ok(p2pi_arena_new(&arena));
+    ck_ok(p2pi_codec_open(&c, "layers(sign,sizes=40/10)", &shape, arena));
+    ck_assert_uint_eq(p2pi_codec_of_layer(c, 0)->shape.dim, 40);
+    ck_assert_uint_eq(p2pi_codec_of_layer(c, 1)->shape.dim, 10);
+    ck_assert_ptr_null(p2pi_codec_of_layer(c, 2));
+    ck_ok(p2pi_codec_open(&c, "sign", &shape, arena));
+    ck_assert_ptr_null(p2pi_codec_of_layer(c, 0));
+    p2pi_arena_destroy(&arena);
+}
+END_TEST
+
+/* A count is divided among the layers, so the part of one layer depends on the others. */
+START_TEST(layers_are_independent_without_counts_and_own_sizes)
+{
+    static const p2p_layer layers[] = { { "weights", 8, 5, 0, 0 }, { "bias", 10, 1, 40, 0 } };
+    static const struct {
+        const char *spec;
+        int are_independent;
+    } cases[] = { { "layers(topk:k=10%)", 1 },
+                  { "scaled(layers(randk:k=10%))", 1 },
+                  { "layers(topk:k=5)", 0 },
+                  { "layers(scaled(randk:k=5))", 0 },
+                  { "layers(sign,sizes=25/25)", 0 },
+                  { "layers(sign,fuse=50)", 0 },
+                  { "layers(sign,others=(1=identity))", 0 },
+                  { "sign", 0 } };
+    const p2p_shape shape = { 50, P2P_F64, 1 };
+    p2pi_arena *arena;
+    p2pi_codec *c;
+
+    ck_ok(p2pi_arena_new(&arena));
+    ck_ok(p2pi_codec_open_layered(&c, cases[_i].spec, &shape, (p2pi_layers){ layers, 2 }, arena));
+    ck_assert_int_eq(p2pi_layers_are_independent(c), cases[_i].are_independent);
+    p2pi_arena_destroy(&arena);
+}
+END_TEST
+
 /* Seven entries of a vector of 100, whatever stands around topk. */
 START_TEST(a_count_in_a_spec_is_of_the_whole_vector)
 {
@@ -112,6 +156,8 @@ layer_table_suite(void)
     tcase_add_loop_test(tc, a_count_in_a_spec_is_of_the_whole_vector, 0, 3);
     tcase_add_test(tc, there_may_be_4095_layers);
     tcase_add_loop_test(tc, choices_are_of_layers_that_there_are, 0, 5);
+    tcase_add_test(tc, each_layer_has_a_codec);
+    tcase_add_loop_test(tc, layers_are_independent_without_counts_and_own_sizes, 0, 8);
     suite_add_tcase(s, tc);
     return s;
 }
