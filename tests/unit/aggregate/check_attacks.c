@@ -341,6 +341,21 @@ START_TEST(drift_pushes_away_from_the_optimum)
 }
 END_TEST
 
+START_TEST(attacks_at_other_places_keep_the_vector)
+{
+    static const char *const specs[] = { "label-flip", "replay", "stop" };
+    static const double own[DIM] = { 2, -7, 4, [DIM - 1] = 1 };
+    const p2pi_attack_scene scene = { .own = view(own) };
+    double out[DIM] = { 0 };
+    p2pi_attack *attack;
+
+    ck_ok(p2pi_attack_new(&attack, specs[_i]));
+    ck_ok(p2pi_attack_apply(attack, &scene, vec(out)));
+    ck_assert_mem_eq(out, own, sizeof own);
+    p2pi_attack_destroy(&attack);
+}
+END_TEST
+
 START_TEST(attacks_say_what_they_lack)
 {
     static const double own[DIM];
@@ -370,6 +385,7 @@ attacks_suite(void)
                         sizeof gossip_attacks / sizeof *gossip_attacks);
     tcase_add_test(tc, far_attackers_do_not_cost_nna_and_ios_accuracy);
     tcase_add_test(tc, drift_pushes_away_from_the_optimum);
+    tcase_add_loop_test(tc, attacks_at_other_places_keep_the_vector, 0, 3);
     tcase_add_test(tc, attacks_say_what_they_lack);
     tcase_add_loop_test(tc, huge_vectors_have_a_bounded_effect, 0, HUB_RULES + GOSSIP_RULES);
     suite_add_tcase(suite, tc);

@@ -83,6 +83,24 @@ START_TEST(reductions)
 }
 END_TEST
 
+START_TEST(each_sign_has_its_mean)
+{
+    static const double entries[] = { 3, -1, 0, -4, 6 };
+    const p2p_vec x = vec(xs, _i ? P2P_F32 : P2P_F64, 5);
+    double mean[2];
+
+    p2p_vec_convert(x, (p2p_view){ entries, 5, P2P_F64 });
+    p2p_signed_means(p2p_view_of(x), mean);
+    ck_assert(mean[0] == 3 && mean[1] == 2.5);
+    p2p_vec_fill(x, -2);
+    p2p_signed_means(p2p_view_of(x), mean);
+    ck_assert(mean[0] == 0 && mean[1] == 2);
+    p2p_vec_fill(x, 2);
+    p2p_signed_means(p2p_view_of(x), mean);
+    ck_assert(mean[0] == 2 && mean[1] == 0);
+}
+END_TEST
+
 /* The kernels must give these bits with every instruction set. */
 static double
 canonical(size_t dim, p2p_view x, p2p_view y, double (*term)(double, double))
@@ -274,6 +292,7 @@ vector_suite(void)
 
     tcase_add_loop_test(tc, elementwise_kernels, 0, 14);
     tcase_add_loop_test(tc, reductions, 0, 14);
+    tcase_add_loop_test(tc, each_sign_has_its_mean, 0, 2);
     tcase_add_loop_test(tc, sums_are_canonical, 0, 14);
     tcase_add_loop_test(tc, elementwise_results_are_exact, 0, 14);
     tcase_add_loop_test(tc, every_entry_is_read, 0, 14);

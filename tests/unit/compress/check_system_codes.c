@@ -233,6 +233,27 @@ START_TEST(entries_are_read_back_above_the_threshold)
 }
 END_TEST
 
+/* Each table has one cell, so none of the two entries is ever alone. */
+START_TEST(an_entry_that_is_left_is_the_median_of_its_cells)
+{
+    static const double seen[][P2PI_PEEL_TABLES] = { { -1, 2, 7 }, { -1, 7, 2 }, { 2, -1, 7 },
+                                                     { 2, 7, -1 }, { 7, -1, 2 }, { 7, 2, -1 } };
+    static const uint32_t index[] = { 0, 1 };
+    double cell[P2PI_PEEL_TABLES], value[2];
+    p2pi_peeling peeling;
+    p2pi_arena *arena;
+
+    ck_ok(p2pi_arena_new(&arena));
+    ck_ok(p2pi_peeling_open(&peeling, 2, P2PI_PEEL_TABLES, arena));
+    ck_assert_uint_eq(p2pi_peeling_order(&peeling, (p2pi_peel_tables){ (uint32_t)_i, 1, 1 }, index, 2), 2);
+    for (size_t t = 0; t < P2PI_PEEL_TABLES; t++)
+        cell[t] = peeling.place[t] & 1 ? -seen[_i][t] : seen[_i][t];
+    p2pi_peeling_take_reals(&peeling, cell, value);
+    ck_assert_double_eq(value[0], 2);
+    p2pi_arena_destroy(&arena);
+}
+END_TEST
+
 /* A message gets as many cells as it takes, even for two entries that often share all of theirs. */
 START_TEST(an_lhc_message_is_what_was_kept)
 {
@@ -399,6 +420,7 @@ system_codes_suite(void)
     tcase_add_test(tc, fastsgd_says_more_about_fewer);
     tcase_add_test(tc, hdc_has_the_noise_of_the_other_rows);
     tcase_add_test(tc, entries_are_read_back_above_the_threshold);
+    tcase_add_loop_test(tc, an_entry_that_is_left_is_the_median_of_its_cells, 0, 6);
     tcase_add_loop_test(tc, an_lhc_message_is_what_was_kept, 0, 5);
     tcase_add_test(tc, a_fitted_law_is_nearly_as_short_as_a_table);
     tcase_add_test(tc, a_law_needs_no_table);

@@ -51,6 +51,9 @@ scan_site(const char *column, uint32_t rank, int is_label)
     return scan;
 }
 
+/* The level has 4 rows at a site. Another site lacks it by chance too often, so the names must be similar too. */
+#define RARE(level) "no/yes/no/yes/no/yes/no/yes/no/yes/no/yes/no/yes/" level
+
 static const struct {
     const char *columns[SITES], *warning; /* the only warning begins with this text; "": there is none */
     int is_label;
@@ -62,6 +65,8 @@ static const struct {
     { { "0/1/2", "0/1/2", "1/2/3" }, "node 2 has other levels", LABEL },
     { { "0/0/1", "1/1/2", "0/0/1" }, "node 1 has other levels", FEATURE },
     { { "0/1", "-1/1", "0/1" }, "node 1 has other levels", FEATURE },
+    { { RARE("former"), RARE("F"), RARE("former") }, "node 1 has other levels", FEATURE },
+    { { RARE("former"), RARE("formr"), RARE("former") }, "node 1 has other levels", FEATURE },
     { { "no/Type A", "no/Type A", "no/type_a" }, "node 2 has a level that differs", FEATURE },
     { { "normal 5.8 1", "normal 104 18", "normal 5.8 1" }, "node 1 has numbers of another size", FEATURE },
     { { "normal 104 18", "normal 104 18", "normal 5.8 1" }, "node 2 has numbers of another size", LABEL },
@@ -85,6 +90,8 @@ static const struct {
     { { "skewed 3 0.8", "skewed 8 0.9", "skewed 4 0.7" }, "", FEATURE },
     { { "normal 0.01 1", "normal 0.5 1.5", "normal -0.4 0.8" }, "", FEATURE },
     { { "no/yes/former", "no/former", "no/yes" }, "", FEATURE },
+    { { RARE("former"), RARE("U"), RARE("former") }, "", FEATURE },
+    { { RARE("former"), RARE("unknown"), RARE("former") }, "", FEATURE },
     { { "A/A-/T1-2/T12", "A/A-/T1-2/T12/B", "A/A-/T1-2/T12" }, "", FEATURE },
     { { "no/no/no/no/no/yes", "yes/yes/yes/no", "no/yes" }, "", LABEL },
     { { "0/0/0/0/0/0/0/0/0/0/0/0/0/0/1", "0", "0/0/0/0/0/0/0/0/0/0/0/0/1" }, "", FEATURE },

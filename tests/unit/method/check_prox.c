@@ -74,6 +74,17 @@ START_TEST(simplex_projections_are_optimal)
 }
 END_TEST
 
+/* The duality gap needs this value. The corner is (-1, 2, any, -1). */
+START_TEST(a_linear_function_is_lowest_in_a_corner_of_a_box)
+{
+    static const double g[] = { 3, -4, 0, 0.5 };
+    p2pi_prox prox;
+
+    ck_ok(p2pi_prox_parse(&prox, p2pi_span_of("box:lo=-1,hi=2")));
+    ck_assert_double_eq(p2pi_prox_lowest(&prox, (p2p_view){ g, 4, P2P_F64 }), -11.5);
+}
+END_TEST
+
 START_TEST(bad_regularisers_are_refused)
 {
     static const char *const bad[][2] = {
@@ -146,6 +157,7 @@ prox_suite(void)
 
     tcase_add_loop_test(tc, values_are_those_of_the_definition, 0, 13);
     tcase_add_loop_test(tc, simplex_projections_are_optimal, 0, 5);
+    tcase_add_test(tc, a_linear_function_is_lowest_in_a_corner_of_a_box);
     tcase_add_loop_test(tc, bad_regularisers_are_refused, 0, 6);
     tcase_add_loop_test(tc, composite_problems_are_solved, 0, 5);
     tcase_add_loop_test(tc, approximate_methods_take_proximal_steps, 0, 3);

@@ -2,6 +2,7 @@
 #include "failing_memory.h"
 #include "runner.h"
 #include "statistics/distributions.h"
+#include "statistics/fitter.h"
 #include "statistics/pooled_fit.h"
 
 #include <math.h>
@@ -263,6 +264,45 @@ START_TEST(a_point_beside_the_solution_has_no_standard_errors)
 }
 END_TEST
 
+/* Returns the number of sums that a site needs for a fit of its own rows. */
+static int
+fit_alone(p2pi_fitter *fitter)
+{
+    double sums[128];
+    int count = 0;
+
+    for (; !p2pi_fitter_has_converged(fitter); count++) {
+        ck_assert_int_lt(count, 2 * STEPS_MAX);
+        ck_assert_uint_le(p2pi_fitter_count(fitter), sizeof sums / sizeof *sums);
+        ck_ok(p2pi_fitter_fill(fitter, sums));
+        ck_ok(p2pi_fitter_use(fitter, sums));
+    }
+    return count;
+}
+
+START_TEST(a_fitter_repeats_its_fit_after_a_restart)
+{
+    static const double zeros[DIM];
+    p2pi_fitter *fitter;
+    double first[DIM];
+    uint32_t checksum;
+    int count;
+
+    open_table("logistic:lambda=0.1", "standard");
+    ck_ok(p2pi_fitter_new(&fitter, p2p_objective_problems(objective, NULL)[0], x, NULL));
+    checksum = p2pi_fitter_checksum(fitter);
+    count = fit_alone(fitter);
+    ck_assert_double_gt(x[0], 0);
+    memcpy(first, x, sizeof x);
+    p2pi_fitter_restart(fitter);
+    ck_assert_mem_eq(x, zeros, sizeof x);
+    ck_assert_uint_eq(p2pi_fitter_checksum(fitter), checksum);
+    ck_assert_int_eq(fit_alone(fitter), count);
+    ck_assert_mem_eq(x, first, sizeof x);
+    p2pi_fitter_destroy(&fitter);
+}
+END_TEST
+
 START_TEST(memory_can_fail_anywhere)
 {
     p2p_status st = P2P_ENOMEM;
@@ -296,6 +336,7 @@ main(void)
     tcase_add_loop_test(tc, each_bound_holds, 0, 2);
     tcase_add_test(tc, only_plain_fits_have_a_reference_level);
     tcase_add_test(tc, a_point_beside_the_solution_has_no_standard_errors);
+    tcase_add_test(tc, a_fitter_repeats_its_fit_after_a_restart);
     tcase_add_test(tc, memory_can_fail_anywhere);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
