@@ -16,13 +16,17 @@ p2popt.solve([[0], [1], [3]], [0, 1, 2], "ridge", nodes=3)
 
 sites = ["alice", "bob"]
 keys = [p2popt.keygen(f"{site}.cert") for site in sites]
-description = p2popt.init("swarm", site=[f"{site}.cert" for site in sites])
+description = p2popt.init("swarm", site=[f"{site}.cert" for site in sites], connect_timeout=300)
 description.write_text(description.read_text().replace("tcp://127.0.0.1:", "ipc://"))
 
 
-def train(key, label):
+def prepare(key):
     model = p2popt.torch.DataParallel(torch.nn.Linear(1, 1, bias=False), p2popt.Swarm.read(description, key))
-    optimiser = torch.optim.SGD(model.parameters(), lr=0.2)
+    return model, torch.optim.SGD(model.parameters(), lr=0.2)
+
+
+def train(prepared, label):
+    model, optimiser = prepared
     for _ in range(60):
         optimiser.zero_grad()
         ((model(torch.ones(1)) - label) ** 2).sum().backward()
@@ -31,8 +35,11 @@ def train(key, label):
     return model.module.weight.item()
 
 
+# The first optimiser imports many modules of torch, so it is made before the threads start.
+nodes = [prepare(key) for key in keys]
 with concurrent.futures.ThreadPoolExecutor() as threads:
-    np.testing.assert_allclose(list(threads.map(train, keys, [1.0, 3.0])), 2, atol=1e-3)
+    runs = [threads.submit(train, node, label) for node, label in zip(nodes, [1.0, 3.0])]
+    np.testing.assert_allclose([run.result() for run in concurrent.futures.as_completed(runs)], 2, atol=1e-3)
 
 loaded = [line.split()[-1] for line in Path("/proc/self/maps").read_text().splitlines()]
 for library in "libzmq", "libsodium", "libopenblas":
