@@ -43,7 +43,7 @@ P2P_API const char *p2p_topology_node_name(const p2p_topology *self, size_t node
 /** Returns the canonical spec of the mixing rule, such as "lazy:stay=0.25". It belongs to self. */
 P2P_API const char *p2p_topology_mixing(const p2p_topology *self);
 
-/** What was changed on reading ("2 parallel edges merged"), or "". */
+/** Returns the changes that the reader has made, such as "2 parallel edges merged", or "". */
 P2P_API const char *p2p_topology_notice(const p2p_topology *self);
 
 /**
