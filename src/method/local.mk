@@ -107,6 +107,7 @@ libcore_la_SOURCES += \
 
 # Games: variational inequalities.
 libcore_la_SOURCES += \
+	%D%/games/cold_vi.c \
 	%D%/games/extragradient.c \
 	%D%/games/extragradient_gossip.c \
 	%D%/games/inner_game.c %D%/games/inner_game.h \

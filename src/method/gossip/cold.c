@@ -13,7 +13,6 @@
  * convergence", IEEE TAC 68(11), 2023, arXiv:2105.06697.
  */
 #include "method/gossip/gossiping.h"
-#include "method/restart.h"
 
 #include <math.h>
 
@@ -21,10 +20,8 @@ typedef struct {
     p2p_method_options common;
     double gossip, dual;
     double decay, scale; /* of the range */
-    p2pi_restart restart;
     p2p_collective *e;
     p2p_duals *d;
-    p2p_vec last, ahead; /* only for games: F_i of the previous round, and the optimistic operator */
 } cold;
 
 /* ---- a round */
@@ -47,38 +44,6 @@ update_d_and_x(void *instance, p2p_context *m)
     const p2p_status st = p2p_laplacian_into(m, self->e, self->dual / m->step, self->d, y, -self->gossip, m->x);
 
     return st == P2P_OK ? p2p_prox(m, m->step, m->x) : st;
-}
-
-/* ---- a round of a game */
-
-/*
- * cold-vi and dyna-cold-vi replace the gradient by the optimistic operator 2 F_i(x_i^k) - F_i(x_i^{k-1}), in round 0 by
- * F_i(x_i^0). r is the set of the problem. Games with little or no strong monotonicity then converge.
- *
- * Source: Malitsky, Tam, "A forward-backward splitting method for monotone inclusions without cocoercivity", SIAM J.
- * Optim. 2020, arXiv:1808.04162.
- */
-static p2p_status
-game_send(void *instance, p2p_context *m)
-{
-    cold *self = instance;
-    const p2p_vec before = p2pi_restart_is_fresh(&self->restart, m) ? m->g : self->last;
-
-    p2p_vec_combine(self->ahead, 2, p2p_view_of(m->g), -1, p2p_view_of(before));
-    p2p_vec_copy(self->last, p2p_view_of(m->g));
-    p2p_vec_copy(m->g, p2p_view_of(self->ahead));
-    return send_y(self, m);
-}
-
-static p2p_status
-game_receive(void *instance, p2p_context *m)
-{
-    cold *self = instance;
-    const p2p_status st = update_d_and_x(self, m);
-
-    if (st == P2P_OK)
-        p2pi_restart_end_round(&self->restart, m);
-    return st;
 }
 
 /* ---- automatic parameters */
@@ -105,15 +70,6 @@ step_factor(const cold *self, const p2p_setting *at, p2pi_compressor_class loss)
     return at->batch == 0 && L > 0 && !at->robust ? fmin(1.9, 2 / (1 + mu / L)) : 1;
 }
 
-/* The optimistic operator halves the stable step size, and compression reduces it further. */
-static double
-game_step_factor(const p2p_setting *at, p2pi_compressor_class loss)
-{
-    if (loss == P2PI_GENTLE)
-        return at->convexity > 0 ? 0.2 : 0.4;
-    return loss == P2PI_EXACT ? 0.4 : 0.1;
-}
-
 /*
  * A dual below gossip damps the loop. With a biased compressor, the references lag by about 1 / delta rounds, and the
  * dual variable integrates this lag. dual = gossip would then need gossip of order delta step mu.
@@ -133,19 +89,8 @@ choose_dual(cold *self, const p2p_setting *at, const p2pi_tamed *c)
     p2pi_if_auto(&self->dual, self->gossip);
 }
 
-/* No curvature damps the noise of a compressor in a game, so the gains are smaller. */
-static void
-choose_game_gains(cold *self, const p2p_context *m, const p2pi_tamed *c)
-{
-    if ((c->flags & P2P_SCALED) || p2pi_is_blind(c)) {
-        p2pi_if_auto(&self->gossip, 0.2 * c->delta / fmax(1, m->setting->beta));
-        p2pi_if_auto(&self->dual, 0.1 * self->gossip);
-    } else if (c->loss == P2PI_GENTLE && c->error > 0.2)
-        p2pi_if_auto(&self->gossip, 0.2);
-}
-
 static p2p_status
-choose_gains(cold *self, p2p_context *m, p2pi_tamed *c, int game)
+choose_gains(cold *self, p2p_context *m, p2pi_tamed *c)
 {
     const int automatic = p2p_is_auto(self->gossip);
     p2p_status st;
@@ -153,8 +98,6 @@ choose_gains(cold *self, p2p_context *m, p2pi_tamed *c, int game)
     if ((automatic && (st = p2pi_need_figures(m, "gossip")) != P2P_OK) ||
         (st = automatic ? p2pi_tame(m, c) : p2pi_compressor_class_of(m, c)) != P2P_OK)
         return st;
-    if (game)
-        choose_game_gains(self, m, c);
     if (is_biased(c->loss))
         p2pi_biased_gossip(m, c, &self->gossip);
     p2pi_if_auto(&self->gossip, c->error > 1.0 / 3 ? 0.2 : 0.5);
@@ -172,11 +115,11 @@ choose_decay(cold *self, p2p_context *m)
         self->decay = 0.99;
         return P2P_OK;
     }
-    if (!(mu > 0) && self->last.data == NULL)
+    if (!(mu > 0))
         return p2p_fail(P2P_EINVAL,
                         "method \"dyna-cold\": decay=auto needs the strong convexity mu, which the problem "
                         "does not give; give a decay: 0.99 for quick problems, 0.997 for others");
-    self->decay = mu > 0 ? 1 - 0.7 * fmin(0.1, fmin(m->step * mu, self->dual * m->setting->gap)) : 0.999;
+    self->decay = 1 - 0.7 * fmin(0.1, fmin(m->step * mu, self->dual * m->setting->gap));
     return p2pi_need_figures(m, "decay");
 }
 
@@ -187,21 +130,9 @@ start(cold *self, p2p_context *m, unsigned flags)
 {
     p2p_status st = p2pi_check_gains(m, self->gossip, self->dual);
 
-    if (st != P2P_OK || (st = p2pi_open_references(m, "e", 1, flags, &self->e)) != P2P_OK ||
-        (st = p2p_duals_new(m, "d", &self->d)) != P2P_OK)
+    if (st != P2P_OK || (st = p2pi_open_references(m, "e", 1, flags, &self->e)) != P2P_OK)
         return st;
-    return p2pi_restart_start(&self->restart, m, self->d);
-}
-
-static p2p_status
-start_game(cold *self, p2p_context *m, double factor)
-{
-    p2p_status st;
-
-    if ((st = p2p_auto_step(m, factor, 0.5)) != P2P_OK ||
-        (st = p2p_vector(m, "last", P2P_OWN, 0, &self->last)) != P2P_OK)
-        return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->ahead);
+    return p2p_duals_new(m, "d", &self->d);
 }
 
 static p2p_status
@@ -226,38 +157,16 @@ cold_start(void *self, p2p_context *m)
     p2p_status st;
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if ((st = choose_gains(self, m, &c, 0)) != P2P_OK ||
+    if ((st = choose_gains(self, m, &c)) != P2P_OK ||
         (st = p2p_auto_step(m, step_factor(self, m->setting, c.loss), 2)) != P2P_OK)
         return st;
     return start(self, m, c.flags | P2P_SUM_ONLY);
 }
 
 static p2p_status
-cold_vi_start(void *instance, p2p_context *m)
-{
-    cold *self = instance;
-    p2pi_tamed c;
-    p2p_status st;
-
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if ((st = choose_gains(self, m, &c, 1)) != P2P_OK ||
-        (st = start_game(self, m, game_step_factor(m->setting, c.loss))) != P2P_OK)
-        return st;
-    return start(self, m, c.flags);
-}
-
-static p2p_status
 dyna_cold_start(void *self, p2p_context *m)
 {
     p2p_status st = p2p_auto_step(m, 1, 2);
-
-    return st == P2P_OK ? start_with_range(self, m) : st;
-}
-
-static p2p_status
-dyna_cold_vi_start(void *self, p2p_context *m)
-{
-    p2p_status st = start_game(self, m, 0.1);
 
     return st == P2P_OK ? start_with_range(self, m) : st;
 }
@@ -269,10 +178,10 @@ initial_point(void *instance, p2p_context *m)
 
     if (p2p_is_auto(self->scale))
         m->draw = P2P_ALL_SAMPLES;
-    return p2p_is_auto(self->scale) || self->last.data != NULL ? p2p_view_of(m->x) : p2p_nothing;
+    return p2p_is_auto(self->scale) ? p2p_view_of(m->x) : p2p_nothing;
 }
 
-/* The first range is the maximum of `scale` over the nodes. Only a node that joins late uses this value of `last`. */
+/* The first range is the maximum of `scale` over the nodes. */
 static void
 initial(void *instance, p2p_context *m)
 {
@@ -280,34 +189,22 @@ initial(void *instance, p2p_context *m)
 
     if (p2p_is_auto(self->scale))
         self->scale = 2 * fmax(p2p_vec_norminf(p2p_view_of(m->x)), m->step * p2p_vec_norminf(p2p_view_of(m->g)));
-    if (self->last.data != NULL)
-        p2p_vec_copy(self->last, p2p_view_of(m->g));
 }
 
 /* ---- the tables */
 
 static const p2p_stage stages[] = { { p2pi_at_x, send_y, NULL, update_d_and_x } };
-static const p2p_stage game_stages[] = { { p2pi_at_x, game_send, NULL, game_receive } };
 
 #define STEP(limit) P2PI_OPTION_STEP("step size, below " limit)
 #define GAINS P2PI_OPTIONS_GAINS(cold)
 #define RANGE P2PI_OPTION_SLOWING("slowing", "0"), P2PI_OPTIONS_RANGE(cold, "auto")
 static const p2p_option cold_options[] = { STEP("2/L"), P2PI_DECAY, GAINS, P2PI_OPTION_REGULARISER, P2PI_END };
-static const p2p_option cold_vi_options[] = { STEP("1/(2L)"), P2PI_DECAY, GAINS, P2PI_OPTION_RESTART(cold),
-                                              P2PI_END };
 static const p2p_option dyna_cold_options[] = { STEP("2/L"), GAINS, RANGE, P2PI_OPTION_REGULARISER, P2PI_END };
-static const p2p_option dyna_cold_vi_options[] = { STEP("1/(2L)"), GAINS, RANGE, P2PI_END };
 
-#define ROW(id, name, help, source, traits_, compressor_, stages_)                                                   \
-    P2PI_METHOD(id, cold, restart.x, name, help, source, id##_options,                                               \
+#define ROW(id, name, help, source, traits_, compressor_)                                                            \
+    P2PI_METHOD(id, cold, e, name, help, source, id##_options,                                                       \
                 .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | (traits_), .start = id##_start,                       \
-                .initial_point = initial_point, .initial = initial, .compressor = compressor_, P2PI_STAGES(stages_))
-ROW(cold, "cold", "COLD: exact and linear, with any contractive or unbiased compressor", "arXiv:2105.06697", 0, NULL,
-    stages);
-ROW(cold_vi, "cold-vi", "cold for games, with the optimistic operator", "arXiv:2105.06697; arXiv:1808.04162",
-    P2P_METHOD_GAMES | P2P_METHOD_SEARCH, NULL, game_stages);
+                .initial_point = initial_point, .initial = initial, .compressor = compressor_, P2PI_STAGES(stages))
+ROW(cold, "cold", "COLD: exact and linear, with any contractive or unbiased compressor", "arXiv:2105.06697", 0, NULL);
 ROW(dyna_cold, "dyna-cold", "Dyna-COLD: exact and linear, with one bit per entry in a shrinking range",
-    "arXiv:2105.06697", P2P_METHOD_RANGE, "binary", stages);
-ROW(dyna_cold_vi, "dyna-cold-vi", "dyna-cold for games: one bit per entry in a shrinking range",
-    "arXiv:2105.06697; arXiv:1808.04162", P2P_METHOD_GAMES | P2P_METHOD_SEARCH | P2P_METHOD_RANGE, "binary",
-    game_stages);
+    "arXiv:2105.06697", P2P_METHOD_RANGE, "binary");
