@@ -237,7 +237,7 @@ static const p2p_stage game_stages[] = { { p2pi_at_x, game_send, NULL, game_rece
 
 #define STEP(limit) P2PI_OPTION_STEP("step size, below " limit)
 #define GAINS P2PI_OPTIONS_GAINS(cold_vi)
-#define RANGE P2PI_OPTION_SLOWING("slowing", "0"), P2PI_OPTIONS_RANGE(cold, "auto")
+#define RANGE P2PI_OPTION_SLOWING("slowing", "0"), P2PI_OPTIONS_RANGE(cold_vi, "auto")
 static const p2p_option cold_vi_options[] = { STEP("1/(2L)"), P2PI_DECAY, GAINS, P2PI_OPTION_RESTART(cold_vi),
                                               P2PI_END };
 static const p2p_option dyna_cold_vi_options[] = { STEP("1/(2L)"), GAINS, RANGE, P2PI_END };
