@@ -70,6 +70,7 @@ p2popt_SOURCES = \
 	%D%/run/run_command.c \
 	%D%/run/run_conclusion.c %D%/run/run_conclusion.h \
 	%D%/run/run_profile.c %D%/run/run_profile.h \
+	%D%/run/site_waits.c %D%/run/site_waits.h \
 	%D%/run/site_work.c %D%/run/site_work.h \
 	%D%/run/run_request.c %D%/run/run_request.h \
 	%D%/run/run_results.c %D%/run/run_results.h \

@@ -63,6 +63,7 @@ typedef struct p2p_health {
     p2p_share use;        /* of its own vectors, as in p2p_report; NaN: there is none */
     double busy;          /* as in p2p_report */
     uint64_t local_steps; /* as in p2p_report */
+    p2p_waiting waiting;  /* as in p2p_report */
 } p2p_health;
 
 /**

@@ -143,6 +143,13 @@ typedef struct {
     uint32_t rejected;
 } p2p_absence;
 
+/** How long the rounds of a node have waited for its neighbours. Shares refer to the time since its first round. */
+typedef struct {
+    double share;       /* from 0 to 1; NaN: no time has passed */
+    double for_slowest; /* share in which only `slowest` was missing; 0: no neighbour was ever missing alone */
+    size_t slowest;     /* rank of the neighbour with the largest such share. It may have waited for others itself */
+} p2p_waiting;
+
 /** A report of a running node; pointers are valid during the call. */
 typedef struct {
     size_t size; /* sizeof(p2p_report) of the library */
@@ -192,6 +199,7 @@ typedef struct {
     /** Share of `seconds` in local steps, or in the gradients of an own loop, from 0 to 1. NaN: the node has neither. */
     double busy;
     uint64_t local_steps; /* since this node has started; 0 without the swarm key `every` */
+    p2p_waiting waiting;
 } p2p_report;
 
 /**

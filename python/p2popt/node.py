@@ -127,6 +127,8 @@ class Report:
     busy: float  #: share of the time since the first round in which the program has computed, from 0 to 1
     local_steps: int  #: with the swarm key `every`, else 0
     absent: tuple[int, ...]  #: ranks of the neighbours that take no part in the rounds
+    waited: float  #: share of the time since the first round in which the node has waited for neighbours
+    slowest: int | None  #: rank of the neighbour that was the only missing one for the longest time
 
 
 class Node:
@@ -286,8 +288,9 @@ class Node:
         neighbours = ffi.new("p2p_neighbour[]", [{"size": ffi.sizeof("p2p_neighbour")}] * len(self.swarm))
         check(lib.p2p_node_health(self._node, health, neighbours, len(neighbours)))
         absent = tuple(n.rank for n in neighbours[0 : health.neighbours] if n.state != lib.P2P_NEIGHBOUR_LIVE)
-        figures = {field.name: getattr(health, field.name) for field in dataclasses.fields(Report)[:-1]}
-        return Report(**figures, absent=absent)
+        figures = {field.name: getattr(health, field.name) for field in dataclasses.fields(Report)[:-3]}
+        slowest = health.waiting.slowest if health.waiting.for_slowest > 0 else None
+        return Report(**figures, absent=absent, waited=health.waiting.share, slowest=slowest)
 
     def set(self, option: str, value: float | str) -> None:
         """Change an option of the method at all nodes, such as "step". Raises InvalidArgument."""

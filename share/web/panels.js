@@ -40,10 +40,20 @@ export function showFigures({ about, nodes, latest: p }) {
   ].filter(Boolean).map(figure));
 }
 
+// The neighbours of a slow node wait for it, and it waits little itself.
+function waitsNote({ about, nodes }, timed) {
+  const excess = n => (n.waited_for_slowest ?? 0) - (nodes[n.slowest]?.waited ?? 0) / 2;
+  const [node] = timed.filter(n => n.waited >= 0.01).sort((a, b) => excess(b) - excess(a));
+  const cause = node?.waited_for_slowest >= 0.01 ? `, in ${percent(node.waited_for_slowest)} only for ${about.labels[node.slowest]}` : '';
+
+  return node && `Node ${nodes.indexOf(node)} has waited in ${percent(node.waited)} of its time${cause}.`;
+}
+
 function timesNote({ about, nodes }, timed) {
   const busiest = timed.reduce((a, b) => b.gradient + b.encoding > a.gradient + a.encoding ? b : a);
   return [timed.length > 1 && `Mean of ${plural(timed.length, 'node')}.`,
-          isSimulated(about) ? 'Waiting is simulated time.' : timed.length > 1 && `Node ${nodes.indexOf(busiest)} works longest.`]
+          isSimulated(about) ? 'Waiting is simulated time.' : timed.length > 1 && `Node ${nodes.indexOf(busiest)} works longest.`,
+          waitsNote({ about, nodes }, timed)]
     .filter(Boolean).join(' ');
 }
 

@@ -269,6 +269,7 @@ step_simulated(p2pi_driver *self, double now)
 
     p2pi_machine_tick(self->machine, now);
     asks = p2pi_machine_ready(self->machine) && compute(self, now);
+    p2pi_machine_time_waits(self->machine, now);
     due = p2pi_machine_due(self->machine);
     if (isfinite(due) && (self->simulated.wake_at <= now || due < self->simulated.wake_at)) {
         self->simulated.wake_at = due;
@@ -294,10 +295,13 @@ p2pi_drive_step(p2pi_driver *self, int max_wait, int *due)
         return P2P_EVENT_END;
     if (self->simulated.network != NULL)
         return step_simulated(self, now);
+    p2pi_machine_time_waits(self->machine, now);
     if (now - self->attended > WAIT_RUNNING * 1e-3 && p2pi_machine_ready(self->machine))
         catch_up(self);
     if ((worked = p2pi_machine_ready(self->machine)) && compute(self, fmax(now, self->attended)))
         return P2P_EVENT_GRADIENT;
+    if (worked)
+        p2pi_machine_time_waits(self->machine, p2pi_clock());
     *due = milliseconds_to_wait(self->machine, now - self->started);
     if (!worked || p2pi_machine_look(self->machine).listens) {
         const int wait = max_wait < *due ? max_wait : *due;

@@ -141,8 +141,10 @@ settle(p2pi_sim_run *self, size_t rank)
 
     if (a->machine == NULL || a->ended)
         return;
+    p2pi_machine_time_waits(a->machine, clock_of(self, rank));
     p2pi_machine_tick(a->machine, clock_of(self, rank));
     compute(self, rank, now);
+    p2pi_machine_time_waits(a->machine, clock_of(self, rank));
     due = p2pi_machine_due(a->machine) - a->ahead;
     if (p2pi_machine_look(a->machine).end == P2P_END_NONE) {
         if (due < a->tick_at) {

@@ -3,6 +3,7 @@
 #include "common/json_output.h"
 #include "common/option_names.h"
 #include "os_memory.h"
+#include "run/site_waits.h"
 #include "run/site_work.h"
 
 #include <inttypes.h>
@@ -88,6 +89,7 @@ node_health_json(p2p_node *node, const p2p_swarm *swarm)
     add_name(object, swarm, h.rank);
     add_share(object, &h.use);
     site_work_add_json((site_work){ h.local_steps, h.busy }, object);
+    site_waits_add_json(h.waiting, object);
     return object;
 }
 
@@ -140,6 +142,7 @@ parse_figures(const json_t *object, p2p_health *h)
     h->validation_value = json_number_at(object, "validation_value");
     h->validation_accuracy = json_number_at(object, "validation_accuracy");
     h->use = parse_share(object);
+    h->waiting = site_waits_from_json(object);
 }
 
 p2p_status

@@ -3,6 +3,7 @@
 #include "common/json_output.h"
 #include "operate/validation_report.h"
 #include "run/run_results.h"
+#include "run/site_waits.h"
 
 #include <stdlib.h>
 
@@ -34,6 +35,7 @@ node_print_json(const node_outcome *o, uint32_t rank)
     json_object_set_new(object, "bytes_out", json_integer((json_int_t)r->bytes_out));
     site_shares_add_json(&o->shares, object);
     site_work_add_json(site_work_of(r), object);
+    site_waits_add_json(r->waiting, object);
     json_print(object, JSON_INDENT(2));
 }
 
@@ -53,6 +55,7 @@ node_print_summary(const node_outcome *o)
         printf("; bound %.3g for the data of %zu nodes", o->last->residual, o->last->checked);
     puts(o->reached == 0 ? "; tolerance NOT met" : "");
     site_work_print(site_work_of(o->last), o->swarm, o->last->rank);
+    site_waits_print(o->last->waiting, "this node", p2p_swarm_label(o->swarm, o->last->waiting.slowest).s);
     site_shares_print(&o->shares, stdout);
     validation_print(p2p_node_validation(o->node), stdout);
 }

@@ -7,6 +7,7 @@
 #include "common/terminal.h"
 #include "operate/control_socket.h"
 #include "operate/status_page.h"
+#include "run/site_waits.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -84,6 +85,18 @@ print_iterate(const json_t *status)
 }
 
 static void
+print_waits(const json_t *status, const json_t *neighbours)
+{
+    const p2p_waiting waiting = site_waits_from_json(status);
+    char slowest[sizeof(p2p_node_label) + 8] = "";
+
+    for (size_t i = 0; i < json_array_size(neighbours); i++)
+        if (number(json_array_get(neighbours, i), "rank") == (double)waiting.slowest)
+            snprintf(slowest, sizeof slowest, "node %s", label(json_array_get(neighbours, i)).s);
+    site_waits_print(waiting, "rounds: the node", slowest);
+}
+
+static void
 print_table(const json_t *status)
 {
     const double seconds = number(status, "seconds"), share = seconds > 0 ? 100 / seconds : 0;
@@ -97,6 +110,7 @@ print_table(const json_t *status)
         label(status).s, text(status, "state"), number(status, "round"), p2p_quantity_format(P2P_TIME, seconds).s,
         share * number(status, "compute_seconds"), share * number(status, "encode_seconds"),
         share * number(status, "decode_seconds"), share * number(status, "wait_seconds"));
+    print_waits(status, neighbours);
     print_iterate(status);
     printf("%-*s %-10s %10s %8s %11s %11s %7s  %s\n", (int)width, "neighbour", "state", "from round", "for", "out",
            "in", "resyncs", "why");

@@ -18,6 +18,7 @@ typedef struct {
     size_t nodes;
     unsigned char *is_byzantine; /* a flag for each node */
     site_work *work;             /* of each node */
+    p2p_waiting *waits;          /* of each node */
     run_profile times;
     p2p_objective *objective;
     site_weights weights;

@@ -136,6 +136,7 @@ on_report(void *user, const p2p_report *report)
         run_profile_take(&run->times, report);
     if (report->local_steps > 0)
         run->work[report->rank] = site_work_of(report);
+    run->waits[report->rank] = report->waiting;
     p2p_monitor_report(run->monitor, report);
 }
 
@@ -207,7 +208,8 @@ open_monitor(local_run *run)
     };
     p2p_status st;
 
-    if ((run->work = calloc(run->nodes, sizeof *run->work)) == NULL)
+    if ((run->work = calloc(run->nodes, sizeof *run->work)) == NULL ||
+        (run->waits = calloc(run->nodes, sizeof *run->waits)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", run->nodes);
     if ((st = local_objective_new(&run->objective, run->swarm, run->nodes, run->is_byzantine)) != P2P_OK ||
         (st = site_weights_find(&run->weights, run->swarm, local_objective_first(run->objective), run->nodes)) !=
@@ -377,6 +379,7 @@ run(int argc, char **argv)
     p2p_swarm_destroy(&run.swarm);
     free(run.is_byzantine);
     free(run.work);
+    free(run.waits);
     if (st != P2P_OK)
         return command_failure(&self, st);
     if (command_flush(&self) != EXIT_OK)

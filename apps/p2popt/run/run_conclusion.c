@@ -122,6 +122,7 @@ outcome_of(const local_run *run, double seconds)
                             .seconds = seconds,
                             .measure = p2p_objective_gap_kind(run->objective),
                             .work = run->work,
+                            .waits = run->waits,
                             .times = run->times,
                             .last = *p2p_monitor_last(run->monitor) };
 

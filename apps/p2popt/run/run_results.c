@@ -4,6 +4,7 @@
 #include "common/json_output.h"
 #include "common/option_names.h"
 #include "common/terminal.h"
+#include "run/site_waits.h"
 
 #include <float.h>
 #include <math.h>
@@ -173,6 +174,7 @@ run_print_json(const run_outcome *o)
     json_object_set_new(object, "failed_sites", failed_sites_json(o->failed));
     site_shares_add_json(&o->shares, object);
     site_work_add_list(o->work, o->nodes, object);
+    site_waits_add_list(o->waits, o->nodes, object);
     json_object_set_new(object, "dimension", json_integer((json_int_t)o->dim));
     json_object_set_new(object, "rounds", json_integer((json_int_t)f->round));
     json_object_set_new(object, "end", json_string(run_end_name(o->end)));
@@ -301,6 +303,7 @@ run_print_summary(const run_outcome *o)
         printf("validation: loss %.3g over the samples held out\n", o->validation_value);
     print_cost(o);
     site_work_print_all(o->work, o->swarm);
+    site_waits_print_cause(o->waits, o->swarm);
     if (o->lost > 0)
         printf("%zu of %zu nodes have failed; f and f* cover the remaining nodes\n", o->lost, o->nodes);
     site_shares_print(&o->shares, stdout);

@@ -26,9 +26,10 @@ typedef struct {
     double accuracy;                              /* of the solution, over all samples; NaN: no classes */
     double validation_value, validation_accuracy; /* over samples held out; NaN: none */
     run_fit fit;
-    p2p_gap_kind measure;  /* what last.gap is */
-    const site_work *work; /* of each node, or NULL */
-    run_profile times;     /* zeros: nodes do not report them */
+    p2p_gap_kind measure;     /* what last.gap is */
+    const site_work *work;    /* of each node, or NULL */
+    const p2p_waiting *waits; /* of each node, or NULL */
+    run_profile times;        /* zeros: nodes do not report them */
     const site_weights *weights;
     const failed_sites *failed;
     site_shares shares;

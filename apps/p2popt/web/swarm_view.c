@@ -1,6 +1,7 @@
 #include "web/swarm_view.h"
 
 #include "common/json_output.h"
+#include "run/site_waits.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -216,11 +217,15 @@ node_state(const swarm_view *self, uint32_t rank)
 static json_t *
 node_json(const node_view *n, const char *state)
 {
+    json_t *object;
+
     if (n->serial == 0)
         return json_pack("{s:s}", "state", state);
-    return json_pack("{s:s, s:I, s:o, s:o, s:o}", "state", state, "round", (json_int_t)n->last.round, "gradient",
-                     json_number(n->gradient), "encoding", json_number(n->encoding), "waiting",
-                     json_number(n->waiting));
+    object =
+        json_pack("{s:s, s:I, s:o, s:o, s:o}", "state", state, "round", (json_int_t)n->last.round, "gradient",
+                  json_number(n->gradient), "encoding", json_number(n->encoding), "waiting", json_number(n->waiting));
+    site_waits_add_json(n->last.waiting, object);
+    return object;
 }
 
 json_t *

@@ -6,7 +6,7 @@
  *     arrivals.c          checks each received packet by the rules of its kind
  *     message_kinds.c     has these rules, and passes each message to its component
  *     ticks.c             retries and timeouts
- *     waits.c             logs long waits
+ *     waits.c             measures the waits, and logs long ones
  *     synchronous_mode.c  the operations for common rounds
  *     masked_mode.c       the operations for rounds of masked sums
  *     pairwise_mode.c     the operations for pairwise exchanges
@@ -57,6 +57,7 @@
 #include "node/protocol/pairwise_exchange.h"
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
+#include "node/state/wait_clock.h"
 #include "node/state/work_clock.h"
 #include "node/tables/tables.h"
 
@@ -114,6 +115,7 @@ struct p2pi_machine {
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
     p2pi_signed_digests *signed_digests;
     p2pi_health_record *health_record;
+    p2pi_wait_clock *wait_clock;
     p2pi_gauges *gauges;         /* of the health record; NULL: there is none */
     p2pi_optimality *optimality; /* NULL: there is no tolerance, or no bound */
     p2pi_model_transfer *model_transfer;
@@ -139,6 +141,7 @@ struct p2pi_machine {
     } clock;
     struct { /* waits.c */
         p2pi_wait of[P2PI_WAITS], address;
+        int has_named_slowest;
     } waits;
     size_t join_from;     /* starting.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
     uint32_t absent_from; /* starting.c: round from which that neighbour has missed this node */

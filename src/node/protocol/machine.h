@@ -77,6 +77,8 @@ void p2pi_machine_step(p2pi_machine *self, double now);
 double p2pi_machine_due(const p2pi_machine *self);
 /** Handle retries, heartbeats and timeouts. A call before the tick is due only sets the time. */
 void p2pi_machine_tick(p2pi_machine *self, double now);
+/** Call this before and after each step that takes time, and after received messages. It measures the waits. */
+void p2pi_machine_time_waits(p2pi_machine *self, double now);
 /** Before a tick: the link is not bound, as p2p_last_error() explains. P2P_ETIMEDOUT: wait. Else the node fails. */
 void p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now);
 

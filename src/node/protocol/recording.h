@@ -12,5 +12,7 @@ void p2pi_recording_save(p2pi_machine *self);
 p2p_status p2pi_recording_load(p2pi_machine *self, uint32_t round);
 /** Returns the iterate, or the checked mean if the run has ended at its tolerance. */
 p2p_view p2pi_recording_point(const p2pi_machine *self);
+/** The waits since the first round. */
+p2p_waiting p2pi_recording_waiting(const p2pi_machine *self);
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/fail.h"
 #include "base/text.h"
 #include "node/protocol/ending.h"
+#include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 
 #include <math.h>
@@ -197,6 +198,41 @@ log_end(const p2pi_machine *self)
                   list_neighbours(self, takes_part, who));
 }
 
+/* ---- the share of the waits */
+
+void
+p2pi_machine_time_waits(p2pi_machine *self, double now)
+{
+    size_t missing = P2PI_NOBODY, count = 0;
+
+    p2pi_wait_clock_stop(self->wait_clock, now);
+    if (self->node.phase != P2PI_RUNNING || isnan(self->run.began))
+        return;
+    for (size_t i = 0; i < self->node.near.degree && count < 2; i++)
+        if (delays_round(self, i)) {
+            missing = i;
+            count++;
+        }
+    if (count > 0 || (self->run.activity == P2PI_LISTENING && p2pi_sums_waits(self->sums)))
+        p2pi_wait_clock_start(self->wait_clock, count == 1 ? missing : P2PI_NOBODY,
+                              p2pi_processor_time(self->setup.processor, now));
+}
+
+/* Without this neighbour, the rounds would be twice as fast. The first rounds and a single failure prove nothing. */
+static void
+name_slowest(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2p_waiting waiting = p2pi_recording_waiting(self);
+
+    if (self->waits.has_named_slowest || waiting.for_slowest <= 0.5 || node->near.degree < 2 ||
+        node->round < self->resumed.round + 20 || node->now - self->run.began < 10 || node->graph.down > 0)
+        return;
+    self->waits.has_named_slowest = 1;
+    p2pi_node_log(node, 2, "this node has waited only for node %zu in %.0f %% of its time", waiting.slowest,
+                  100 * waiting.for_slowest);
+}
+
 /* ---- the table */
 
 static const struct {
@@ -234,6 +270,7 @@ p2pi_waits_log(p2pi_machine *self)
         else if (is_due(wait, node->now))
             waits[k].log(self);
     }
+    name_slowest(self);
 }
 
 /* A node that has its neighbours anyway, as if it were behind NAT, goes on without its address. */

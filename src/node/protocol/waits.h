@@ -1,4 +1,4 @@
-/* Logs each long wait of a node after its handshakes: for whom it waits, and how much longer. */
+/* Logs each long wait of a node after its handshakes: for whom it waits, and how much longer. Names a slow neighbour once. */
 #ifndef P2PI_WAITS_H
 #define P2PI_WAITS_H
 
