@@ -26,6 +26,7 @@ extern "C" {
 #endif
 
 #define P2P_ALL_SAMPLES UINT32_MAX
+#define P2P_TAGS_MAX 4
 
 /** In the place of a compressor: the swarm names none, and the method compresses as its own options say. */
 #define P2P_COMPRESSOR_AUTO "auto"
@@ -257,7 +258,14 @@ enum {
      */
     P2P_SUM_ONLY = 4096,
     P2P_WIDENS = 8192, /* p2p_range: a node widens its range if its reference cannot follow, also without failures */
-    P2P_ONE_MODEL = 16384 /* P2P_ALL_REDUCE of a part of x: x is common, so a node that rejoins copies it */
+    P2P_ONE_MODEL = 16384, /* P2P_ALL_REDUCE of a part of x: x is common, so a node that rejoins copies it */
+    /**
+     * P2P_GOSSIP with tags: the Laplacians of `receive` multiply w_ij by the smaller first tag of the two messages of the
+     * edge. Each node can thus choose its own gain, and the dual vectors of an edge still cancel.
+     */
+    P2P_WEIGHTED = 32768,
+    /** P2P_GOSSIP with a P2P_ABSOLUTE compressor: each message has the least range that holds its vector, in 32 bits. */
+    P2P_OWN_RANGE = 65536
 };
 
 /**
@@ -300,6 +308,7 @@ typedef struct {
     unsigned stream; /* 1 + stream of random numbers; 0: the number of compressing collectives before this one */
     const double *agreed_rate; /* borrowed; replaces `rate`, so that `agreed` can set it. NULL: none */
     const p2p_power *power;    /* P2P_SUMMED; NULL: P2P_POWER_COLUMN with exponent 1 */
+    size_t tags;               /* P2P_GOSSIP: floats in each message beside the vector, at most P2P_TAGS_MAX */
 } p2p_collective_config;
 
 /**
@@ -375,6 +384,11 @@ P2P_API p2p_status p2p_options_parse(const char *family, const p2p_entry *entry,
  * compressors that keep state.
  */
 P2P_API p2p_status p2p_send(p2p_context *m, p2p_collective *c, p2p_view x);
+/**
+ * Set the tags of the next messages of this node. The array has the length `tags` of the collective, and is copied. Tags
+ * are 0 at first, and must be finite and not negative. Call this before p2p_send.
+ */
+P2P_API void p2p_tag(p2p_context *m, p2p_collective *c, const float *tags);
 /** Send a change d of the references: C(d) instead of C(x - h). */
 P2P_API p2p_status p2p_send_change(p2p_context *m, p2p_collective *c, p2p_view d);
 /**
@@ -432,6 +446,11 @@ typedef struct {
  * With references, v is the message, not the reference. v is valid until the next call with a collective.
  */
 P2P_API int p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out);
+/**
+ * Copy the tags of received message number i to `tags`, in ascending order of node. The message of this node is not
+ * included. Returns 0 if there is no message i.
+ */
+P2P_API int p2p_tags_of(p2p_context *m, const p2p_collective *c, size_t i, float *tags);
 /** Returns the compression error or the reference that this node stores for c. */
 P2P_API p2p_view p2p_remembered(const p2p_context *m, const p2p_collective *c);
 /** Multiply the stored compression error by factor. Use this if the step size has changed since then. */

@@ -132,6 +132,8 @@ p2pi_encoding_open(p2p_collective *c, const p2p_collective_config *config, p2pi_
     model.stream = p2pi_comm_stream(c->comm, model.stream);
     model.flags |= c->flags & (P2P_SILENT | P2P_OPTIONAL) ? P2PI_MAY_BE_EMPTY : 0;
     model.flags |= c->flags & P2P_SILENT ? P2PI_PRESENCE_BIT : 0;
+    model.flags |= c->flags & P2P_OWN_RANGE ? P2PI_RANGED : 0;
+    model.tag_count = config->tags;
     if ((c->flags & P2P_BY_RULE) && c->comm->screening.rule != NULL && c->memory != P2P_REFERENCE &&
         c->memory != P2P_STORED)
         model.flags |= P2PI_DECODED;
@@ -231,7 +233,7 @@ encode(p2p_collective *c, p2p_view x, p2p_view h)
         h = p2p_nothing;
     }
     p2pi_filter_note(c, references != NULL ? x : v, references);
-    if (!t->plain && (traits_of(t->compressor) & P2P_ABSOLUTE))
+    if (!t->plain && !(t->flags & P2PI_RANGED) && (traits_of(t->compressor) & P2P_ABSOLUTE))
         c->comm->hop.counts.overloads += p2pi_gossip_outside(
             v, ldexp(t->scale, (int)t->doublings) * p2p_compressor_constants_of(t->compressor)->range);
     return has_basis(c) ? p2pi_basis_encode(t, v) : p2pi_transfer_encode(t, v, h);
@@ -301,16 +303,17 @@ p2pi_encoding_send(p2p_collective *c, p2pi_direction direction, p2p_view x, int 
 static p2p_status
 move_told(const p2p_collective *c, size_t neighbour, double a)
 {
-    const p2pi_message told = p2pi_transfer_told(c->used, neighbour);
-    const p2p_env env = p2pi_transfer_env(c->used, c->comm->group.rank, told.doublings);
+    p2pi_message told = p2pi_transfer_told(c->used, neighbour);
     const p2p_vec h = p2pi_state_at(c->references->told, neighbour);
     const p2p_vec q = c->flags & P2P_REPLACES ? h : p2pi_comm_scratch(c->comm, c->shape);
     p2p_status st;
+    p2p_env env;
 
     if (told.len == 0)
         return P2P_OK;
     if (told.bytes == c->used->out && q.data != h.data) /* with the rounding errors of the own reference */
         return p2pi_transfer_add(c->used, c->comm->group.degree, a, h);
+    env = p2pi_transfer_unwrap(c->used, c->comm->group.rank, &told);
     st = has_basis(c) ? p2pi_basis_decode(c->used, &env, told, q)
                       : p2p_compressor_decode(c->used->compressor, &env, told.bytes, told.len, q);
     if (st == P2P_OK && q.data != h.data)

@@ -3,6 +3,7 @@
 #include "collective/gossip_kernels.h"
 #include "compress/compressor_traits.h"
 
+#include <float.h>
 #include <math.h>
 #include <p2popt/unstable/compressor_frames.h>
 #include <string.h>
@@ -11,6 +12,12 @@ static size_t
 bytes_of_reals(const p2pi_transfer *self)
 {
     return self->shape.dim * p2p_dtype_size(self->shape.type);
+}
+
+static size_t
+bytes_of_trailer(const p2pi_transfer *self)
+{
+    return (self->tag_count + ((self->flags & P2PI_RANGED) != 0)) * sizeof(float);
 }
 
 p2p_status
@@ -24,7 +31,7 @@ p2pi_transfer_init(p2pi_transfer *self, p2pi_group *group, p2pi_arena *arena)
     if (self->accept == NULL)
         self->accept = p2pi_transfer_accept;
     if (self->bound == 0)
-        self->bound = p2p_compressor_bound(self->compressor);
+        self->bound = p2p_compressor_bound(self->compressor) + bytes_of_trailer(self);
     if ((self->message = p2pi_arena_array(arena, group->degree + 1, sizeof *self->message)) == NULL ||
         (self->buffer = p2pi_arena_take(arena, self->bound)) == NULL)
         return P2P_ENOMEM;
@@ -69,20 +76,96 @@ p2pi_transfer_env(const p2pi_transfer *self, uint32_t sender, unsigned doublings
                       .scale = doublings > 0 ? ldexp(self->scale, (int)doublings) : self->scale };
 }
 
+/* ---- the trailer */
+
+float
+p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i)
+{
+    float tag;
+
+    memcpy(&tag, message.bytes + message.len - bytes_of_trailer(self) + i * sizeof tag, sizeof tag);
+    return tag;
+}
+
+double
+p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message theirs)
+{
+    if (mine.len == 0 || theirs.len == 0)
+        return 0;
+    return (double)fminf(p2pi_transfer_tag(self, mine, 0), p2pi_transfer_tag(self, theirs, 0));
+}
+
+p2p_env
+p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *message)
+{
+    p2p_env env = p2pi_transfer_env(self, sender, message->doublings);
+
+    if (self->flags & P2PI_RANGED)
+        env.scale = (double)p2pi_transfer_tag(self, *message, self->tag_count);
+    message->len -= bytes_of_trailer(self);
+    return env;
+}
+
+/* The range of the trailer is a float. A threshold holds every vector, so it gets half of the largest entry. */
+static p2p_env
+fit_range(const p2pi_transfer *self, p2p_env env, p2p_view x)
+{
+    if (self->flags & P2PI_RANGED) {
+        const double held = p2p_compressor_constants_of(self->compressor)->range;
+        const double range = p2p_vec_norminf(x) / (isfinite(held) ? held : 2);
+
+        env.scale = (double)(float)fmin(fmax(range, 0x1p-100), 0x1p100);
+    }
+    return env;
+}
+
+/* Append the trailer to the len bytes of a message. Returns the new length. */
+static size_t
+wrap(const p2pi_transfer *self, const p2p_env *env, uint8_t *bytes, size_t len)
+{
+    float trailer[P2P_TAGS_MAX + 1];
+
+    memcpy(trailer, self->tags, sizeof self->tags);
+    trailer[self->tag_count] = (float)env->scale;
+    memcpy(bytes + len, trailer, bytes_of_trailer(self));
+    return len + bytes_of_trailer(self);
+}
+
+static p2p_status
+check_trailer(const p2pi_transfer *self, p2pi_message message)
+{
+    const size_t bytes = bytes_of_trailer(self);
+
+    if (bytes > 0 && message.len <= bytes)
+        return p2p_fail(P2P_EPROTO, "a message of %zu bytes: expected more than its tags of %zu", message.len, bytes);
+    for (size_t i = 0; i < bytes / sizeof(float); i++) {
+        const float tag = p2pi_transfer_tag(self, message, i), least = i < self->tag_count ? 0 : FLT_MIN;
+
+        if (!(tag >= least && tag <= FLT_MAX))
+            return p2p_fail(P2P_EPROTO, "tag %zu of a message is %g: expected a finite number from %g", i,
+                            (double)tag, (double)least);
+    }
+    return P2P_OK;
+}
+
+/* ---- decoding */
+
 static p2p_status
 decode(const p2pi_transfer *self, size_t member, p2pi_message message, p2p_vec y)
 {
-    const p2p_env env = p2pi_transfer_env(self, self->group->member[member].node, message.doublings);
+    const p2p_env env = p2pi_transfer_unwrap(self, self->group->member[member].node, &message);
 
     return p2p_compressor_decode(self->compressor, &env, message.bytes, message.len, y);
 }
 
+/* Returns the bytes for the compressor, and sets their environment. */
 static p2pi_message
-fastest_form(const p2pi_transfer *self, size_t member)
+fastest_form(const p2pi_transfer *self, size_t member, p2p_env *env)
 {
-    const p2pi_message message = self->message[member];
+    p2pi_message message = self->message[member];
 
-    if (member < self->group->degree || message.len == 0 || self->echo.len == 0)
+    *env = p2pi_transfer_unwrap(self, self->group->member[member].node, &message);
+    if (member < self->group->degree || self->echo.len == 0)
         return message;
     return (p2pi_message){ self->echo.bytes, self->echo.len, message.doublings };
 }
@@ -112,7 +195,7 @@ encode_plain(const p2pi_transfer *self, p2p_view x, p2p_view h, size_t *len)
 p2p_status
 p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h)
 {
-    const p2p_env env = p2pi_transfer_env(self, self->group->rank, self->doublings);
+    const p2p_env env = fit_range(self, p2pi_transfer_env(self, self->group->rank, self->doublings), x);
     const size_t own = self->group->degree;
     p2pi_echo echo = { .symbols = self->echo.symbols };
     size_t len;
@@ -122,7 +205,9 @@ p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h)
 
     if (st != P2P_OK)
         return p2pi_diverged_if_refused(st);
-    p2pi_transfer_put(self, len, p2p_compressor_nominal_bits(self->compressor, self->out, len), 1);
+    p2pi_transfer_put(
+        self, wrap(self, &env, self->out, len),
+        p2p_compressor_nominal_bits(self->compressor, self->out, len) + 8 * (double)bytes_of_trailer(self), 1);
     self->echo = echo;
     return self->decoded.count > 0 ? decode(self, own, self->message[own], p2pi_state_at(&self->decoded, own)) : st;
 }
@@ -131,11 +216,12 @@ p2p_status
 p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_env *env, p2p_view x)
 {
     uint8_t *out = self->personal.bytes + neighbour * self->bound;
+    const p2p_env fitted = fit_range(self, *env, x);
     size_t len;
-    const p2p_status st = p2p_compressor_encode(self->personal.compressor, x, env, out, self->bound, &len);
+    const p2p_status st = p2p_compressor_encode(self->personal.compressor, x, &fitted, out, self->bound, &len);
 
     if (st == P2P_OK)
-        self->personal.message[neighbour] = (p2pi_message){ out, len, self->doublings };
+        self->personal.message[neighbour] = (p2pi_message){ out, wrap(self, &fitted, out, len), self->doublings };
     return p2pi_diverged_if_refused(st);
 }
 
@@ -166,11 +252,13 @@ p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
 
     if (message.doublings > most)
         return p2p_fail(P2P_EPROTO, "a range doubled %u times: expected at most %u", message.doublings, most);
+    if (check_trailer(self, message) != P2P_OK)
+        return P2P_EPROTO;
     if (self->decoded.count > 0)
         return decode(self, member, message, p2pi_state_at(&self->decoded, member));
+    env = p2pi_transfer_unwrap(self, self->group->member[member].node, &message);
     if (self->plain && has_finite_reals(self, message))
         return P2P_OK;
-    env = p2pi_transfer_env(self, self->group->member[member].node, message.doublings);
     return p2p_compressor_check(self->compressor, &env, message.bytes, message.len);
 }
 
@@ -183,21 +271,21 @@ p2pi_transfer_reals(const p2pi_transfer *self, size_t member)
         return NULL;
     if (self->decoded.count > 0)
         return p2pi_state_at(&self->decoded, member).data;
-    return self->plain ? message.bytes + message.len - bytes_of_reals(self) : NULL;
+    return self->plain ? message.bytes + message.len - bytes_of_trailer(self) - bytes_of_reals(self) : NULL;
 }
 
 p2p_status
 p2pi_transfer_add(const p2pi_transfer *self, size_t member, double a, p2p_vec y)
 {
-    const p2pi_message message = fastest_form(self, member);
     const void *reals = p2pi_transfer_reals(self, member);
+    p2pi_message message;
     p2p_env env;
 
     if (reals != NULL)
         p2pi_gossip_update(y, a, reals);
-    if (reals != NULL || message.len == 0)
+    if (reals != NULL || self->message[member].len == 0)
         return P2P_OK;
-    env = p2pi_transfer_env(self, self->group->member[member].node, message.doublings);
+    message = fastest_form(self, member, &env);
     return p2p_compressor_axpy(self->compressor, &env, message.bytes, message.len, 1, a, y);
 }
 
@@ -210,7 +298,11 @@ p2pi_transfer_get(const p2pi_transfer *self, size_t member, p2p_vec y)
         memcpy(y.data, reals, bytes_of_reals(self));
     else if (self->message[member].len == 0)
         p2p_vec_zero(y);
-    else
-        return decode(self, member, fastest_form(self, member), y);
+    else {
+        p2p_env env;
+        const p2pi_message message = fastest_form(self, member, &env);
+
+        return p2p_compressor_decode(self->compressor, &env, message.bytes, message.len, y);
+    }
     return P2P_OK;
 }

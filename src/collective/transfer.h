@@ -3,6 +3,8 @@
  *
  * Each message is checked when it arrives, and is then read in one of three ways. Plain reals are read in place. Other
  * messages are added directly from their bytes, or from the vector that their check has decoded.
+ *
+ * A message may end with a trailer of floats: the tags of the method, and then the range of the quantiser.
  */
 #ifndef P2PI_TRANSFER_H
 #define P2PI_TRANSFER_H
@@ -11,7 +13,7 @@
 #include "collective/named_state.h"
 #include "compress/echo.h"
 
-#include <p2popt/compressor.h>
+#include <p2popt/method.h>
 
 enum { P2PI_DOUBLINGS_MAX = 64, P2PI_SHORT_VECTOR = 4096 /* entries */ };
 
@@ -28,7 +30,8 @@ enum {
     P2PI_LOCAL = 8,        /* the message is not sent: every node is a root, and computes it itself */
     P2PI_PERSONAL = 16,    /* each neighbour gets its own message, and the message of this node is not sent */
     P2PI_ECHOED = 32,      /* this node reads its own message from an echo, which costs a byte for each entry */
-    P2PI_RECEIVED = 64     /* this node never has a message of its own: it is a worker in a broadcast */
+    P2PI_RECEIVED = 64,    /* this node never has a message of its own: it is a worker in a broadcast */
+    P2PI_RANGED = 128      /* each message has its own range */
 };
 
 typedef struct p2pi_transfer p2pi_transfer;
@@ -47,6 +50,7 @@ struct p2pi_transfer {
     p2p_view shape;             /* of its vectors; no data */
     size_t bound;               /* maximum bytes of a message; 0: that of the compressor */
     unsigned flags;
+    size_t tag_count;
     uint32_t stream;        /* of random numbers */
     uint32_t drawer;        /* node whose random numbers all messages use; 0: those of the sender */
     p2pi_accept_fn *accept; /* checks a received message; NULL: p2pi_transfer_accept */
@@ -64,6 +68,7 @@ struct p2pi_transfer {
     p2pi_echo echo;
     double scale; /* range of a P2P_ABSOLUTE compressor in this round, before doublings */
     unsigned doublings;
+    float tags[P2P_TAGS_MAX]; /* for the messages of this node */
 
     /* This hop. */
     uint8_t *out;            /* memory for the message of this node; NULL: the transfer is not used */
@@ -76,6 +81,12 @@ p2p_status p2pi_transfer_init_personal(p2pi_transfer *self, p2p_compressor *comp
 /** Forget the messages of the last hop. */
 void p2pi_transfer_clear(p2pi_transfer *self);
 p2p_env p2pi_transfer_env(const p2pi_transfer *self, uint32_t sender, unsigned doublings);
+/** Remove the trailer from a checked message that is not empty. Returns the environment that decodes the rest. */
+p2p_env p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *message);
+/** Returns tag i of a checked message that is not empty. */
+float p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i);
+/** Returns the factor of w_ij for P2P_WEIGHTED, from the two messages of an edge. It is 0 if one of them is empty. */
+double p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message theirs);
 
 /** The first len bytes at self->out are the message of this node. */
 void p2pi_transfer_put(p2pi_transfer *self, size_t len, double nominal, double vectors);

@@ -5,6 +5,7 @@
 #include "collective/gossip/gossip_route.h"
 #include "collective/reduce/root_routes.h"
 
+#include <math.h>
 #include <p2popt/random.h>
 #include <string.h>
 
@@ -71,6 +72,18 @@ p2p_use_other(p2p_context *m, p2p_collective *c, size_t i)
     }
     for (c->used = c->transfers; i > 0; i--)
         c->used = c->used->next;
+}
+
+void
+p2p_tag(p2p_context *m, p2p_collective *c, const float *tags)
+{
+    if (c == NULL || c->used->tag_count == 0 || c->active) {
+        p2pi_part_of(m)->mistake = "p2p_tag needs a collective with tags, and comes before p2p_send";
+        return;
+    }
+    for (size_t i = 0; i < c->used->tag_count; i++)
+        if (!((c->used->tags[i] = tags[i]) >= 0 && isfinite(tags[i])))
+            p2pi_part_of(m)->mistake = "p2p_tag: tags must be finite and not negative";
 }
 
 static void
@@ -246,6 +259,25 @@ p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out)
             continue;
         if ((j == g->degree || g->member[j].heard) && i-- == 0)
             return read_member(c, j, out);
+    }
+    return 0;
+}
+
+int
+p2p_tags_of(p2p_context *m, const p2p_collective *c, size_t i, float *tags)
+{
+    const p2pi_group *g = &p2pi_part_of(m)->comm.group;
+
+    if (c == NULL || !c->arrived || c->used->tag_count == 0) {
+        p2pi_part_of(m)->mistake = "p2p_tags_of reads a collective with tags that has sent, in `receive`";
+        return 0;
+    }
+    for (size_t j = 0; j < g->degree; j++) {
+        if (!g->member[j].heard || c->used->message[j].len == 0 || i-- > 0)
+            continue;
+        for (size_t k = 0; k < c->used->tag_count; k++)
+            tags[k] = p2pi_transfer_tag(c->used, c->used->message[j], k);
+        return 1;
     }
     return 0;
 }

@@ -27,6 +27,7 @@ static const struct {
     { P2P_REPLACES, ON(P2P_GOSSIP) | ON(P2P_GATHER), "P2P_REPLACES needs P2P_GOSSIP or P2P_GATHER" },
     { P2P_BY_RULE, ~ON(P2P_BROADCAST), "P2P_BROADCAST has no vectors to combine by P2P_BY_RULE" },
     { P2P_NUMBER, ~ON(P2P_ALL_REDUCE), "P2P_ALL_REDUCE does not accept P2P_NUMBER" },
+    { P2P_WEIGHTED | P2P_OWN_RANGE, ON(P2P_GOSSIP), "P2P_WEIGHTED and P2P_OWN_RANGE need P2P_GOSSIP" },
     { ~0u, ~ON(P2P_PAIRWISE), "P2P_PAIRWISE accepts no flags" },
 };
 
@@ -36,7 +37,7 @@ may_be_compact(const p2p_collective_config *c)
     return c->route == P2P_GOSSIP &&
            (c->flags & ~(unsigned)(P2P_BY_RULE | P2P_BY_LAYERS | P2P_SCALED)) == P2P_SUM_ONLY &&
            c->memory == P2P_REFERENCE && c->rate == 1 && c->gain == 1 && c->agreed_rate == NULL &&
-           c->start.data == NULL && c->of == NULL && c->basis == NULL && c->dim == 0;
+           c->start.data == NULL && c->of == NULL && c->basis == NULL && c->dim == 0 && c->tags == 0;
 }
 
 /* These functions return the rule that a configuration breaks, or NULL. */
@@ -59,6 +60,18 @@ wrong_flags(const p2p_collective_config *c, unsigned traits)
     if (((c->flags & P2P_NUMBER) || c->route == P2P_PAIRWISE) &&
         (c->memory != P2P_FORGET || !(traits & P2PI_IDENTITY) || (c->flags & P2P_BY_RULE)))
         return "P2P_NUMBER and P2P_PAIRWISE need compressor identity, no memory and no aggregator";
+    return NULL;
+}
+
+static const char *
+wrong_tags(const p2pi_part *self, const p2p_collective_config *c)
+{
+    if (c->tags > (c->route == P2P_GOSSIP ? P2P_TAGS_MAX : 0))
+        return "tags need P2P_GOSSIP, and their number is at most P2P_TAGS_MAX";
+    if ((c->tags > 0 || (c->flags & P2P_OWN_RANGE)) && (c->basis != NULL || (c->flags & P2P_NUMBER)))
+        return "a basis and P2P_NUMBER accept no tags and no P2P_OWN_RANGE";
+    if ((c->flags & P2P_WEIGHTED) && (c->tags == 0 || ((c->flags & P2P_BY_RULE) && self->comm.screening.robust)))
+        return "P2P_WEIGHTED needs a tag, and the aggregator mean";
     return NULL;
 }
 
@@ -116,7 +129,7 @@ check_config(const p2pi_part *self, const p2p_collective_config *config, unsigne
     const char *rule;
 
     if ((rule = wrong_flags(config, traits)) || (rule = wrong_memory(config, shape_of(self, config))) ||
-        (rule = wrong_use(self, config)))
+        (rule = wrong_tags(self, config)) || (rule = wrong_use(self, config)))
         return p2p_fail(P2P_EINVAL, "method \"%s\": p2p_open: %s", self->setting.method, rule);
     return P2P_OK;
 }
@@ -158,6 +171,7 @@ note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config 
     self->uses |= c->stream > 0 && strstr(config->compressor, self->compressor) != NULL ? P2PI_USES_COMPRESSOR : 0;
     self->uses |= config->flags & P2P_BY_RULE ? P2PI_USES_RULE : 0;
     self->uses |= config->flags & P2P_SUMMED ? P2PI_USES_SUMS : 0;
+    self->uses |= config->flags & P2P_OWN_RANGE ? P2PI_USES_RANGE : 0;
     if (config->route == P2P_PAIRWISE)
         self->uses |= P2PI_USES_PAIRWISE;
     else

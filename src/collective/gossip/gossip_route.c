@@ -102,8 +102,11 @@ weighted_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi
     for (size_t j = 0; j <= degree; j++) {
         comm->source[j] = reals_of(c, j);
         comm->target[j] = duals != NULL ? p2pi_state_at(duals, j).data : NULL;
+        comm->weight[j] = comm->group.weight[j];
+        if (c->flags & P2P_WEIGHTED)
+            comm->weight[j] *= p2pi_transfer_weight(c->used, c->used->message[degree], c->used->message[j]);
     }
-    p2pi_gossip_laplacian(c->shape, degree, v, comm->group.weight, gain, duals != NULL ? comm->target : NULL, out);
+    p2pi_gossip_laplacian(c->shape, degree, v, comm->weight, gain, duals != NULL ? comm->target : NULL, out);
 }
 
 static p2p_status
