@@ -32,7 +32,7 @@ P2P_API const p2p_method *p2p_average_method(void);
  *
  * @param length at most as for p2p_node_keep. The bytes are copied.
  * @return P2P_OK; P2P_EINVAL: the rank is no neighbour, the length is too large, or layer 0 is not awaited;
- *         P2P_ENOTSUP: the aggregator tolerates Byzantine nodes, or there are no common rounds; P2P_ENOMEM.
+ *         P2P_ENOTSUP: the aggregator tolerates Byzantine nodes, or the swarm has `patience`; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_attach(p2p_node *self, size_t rank, const void *bytes, size_t length);
 

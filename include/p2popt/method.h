@@ -117,6 +117,11 @@ typedef struct {
     int again;        /* set by `initial`: the engine clears it, and calls initial_point and `initial` once more */
     p2p_vec personal; /* set by start: the personalised model of this node, which the method updates; no data: none */
     p2p_separability separable; /* set by start; default: P2P_INSEPARABLE */
+    /**
+     * P2P_METHOD_PATIENT: set before p2p_send to the gain that `receive` will pass to p2p_laplacian. With `patience` it
+     * travels with the message, so that both ends of an edge use the same gain, whatever their rounds are.
+     */
+    double dual_gain;
 } p2p_context;
 
 /**
@@ -156,7 +161,13 @@ enum {
      * shared entries. `personal` is the own x. `conclude` gives the residual of this node as its bound, and the optimality
      * checks combine these.
      */
-    P2P_METHOD_LOCAL = 8192
+    P2P_METHOD_LOCAL = 8192,
+    /**
+     * The method accepts the swarm key `patience`. Its round is one stage, in which it sends the same collectives as in
+     * all rounds. One of them is gossip with references. `send` sets m->dual_gain, and `receive` uses this gossip for one
+     * Laplacian with dual vectors. A node that is late leaves out rounds, so m->round may grow by more than 1.
+     */
+    P2P_METHOD_PATIENT = 16384
 };
 
 /** The result of a method that tests its iterate itself. It must be equal at all nodes. */
@@ -213,11 +224,10 @@ typedef struct {
 
 /** Senders and receivers of a collective. */
 typedef enum {
-    P2P_GOSSIP,     /* each node sends to its neighbours (MPI: neighbour all-gather) */
-    P2P_GATHER,     /* all nodes send to the root; on a complete graph every node is a root */
-    P2P_BROADCAST,  /* the root sends to all nodes */
-    P2P_ALL_REDUCE, /* all nodes send a vector and get the mean; with a root, or with P2P_SUMMED on a ring */
-    P2P_PAIRWISE    /* exchange with one neighbour, chosen by the engine: x moves to the mean, and no node waits */
+    P2P_GOSSIP,    /* each node sends to its neighbours (MPI: neighbour all-gather) */
+    P2P_GATHER,    /* all nodes send to the root; on a complete graph every node is a root */
+    P2P_BROADCAST, /* the root sends to all nodes */
+    P2P_ALL_REDUCE /* all nodes send a vector and get the mean; with a root, or with P2P_SUMMED on a ring */
 } p2p_route;
 
 /** State that a collective keeps between rounds to correct compression errors. */

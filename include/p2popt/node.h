@@ -433,7 +433,7 @@ P2P_API p2p_status p2p_node_serve(p2p_node *self);
  *
  * The node must be between two rounds, or wait for all layers of the first gradient of a round. A node that resumes
  * asks for this gradient again.
- * @return P2P_OK; P2P_ENOTSUP: the node is in round 0 or at another point, or has no common rounds; P2P_EIO; P2P_ENOMEM.
+ * @return P2P_OK; P2P_ENOTSUP: the node is in round 0 or at another point; P2P_EIO; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_save(p2p_node *self, const char *path);
 

@@ -47,7 +47,7 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
     p2pi_header h;
 
     p2pi_header_read(&h, packet->bytes, packet->len);
-    self->begun |= h.kind == P2PI_DATA || h.kind == P2PI_PAIR_REQUEST;
+    self->begun |= h.kind == P2PI_DATA;
     if (tactic == P2PI_TACTIC_SILENT && self->begun)
         return 1;
     if (h.kind != P2PI_DATA)

@@ -37,14 +37,14 @@ open_told(p2pi_comm *comm, p2pi_state *h)
 }
 
 p2p_status
-p2pi_filter_open(p2p_collective *c, const p2p_collective_config *config)
+p2pi_filter_open(p2p_collective *c)
 {
     const p2p_filter *f = filter_of(c);
     const char *name = f->name != NULL ? f->name : "filter";
     const int self = (f->flags & P2P_FILTER_SELF) != 0;
     p2p_status st;
 
-    if (c->comm->filter != NULL && (config->route == P2P_PAIRWISE || ((c->flags & P2P_SUMMED) && !self)))
+    if (c->comm->filter != NULL && (c->flags & P2P_SUMMED) && !self)
         return p2p_fail(P2P_ENOTSUP, "%s: method \"%s\" does not send vectors to neighbours in common rounds", name,
                         c->comm->method);
     if (f->change == NULL)

@@ -8,7 +8,7 @@
 #include "collective/route.h"
 
 /** Allocate the memory that the filter needs for an open collective. P2P_ENOTSUP: its route cannot be filtered. */
-p2p_status p2pi_filter_open(p2p_collective *c, const p2p_collective_config *config);
+p2p_status p2pi_filter_open(p2p_collective *c);
 /** With P2P_FILTER_SELF: returns F(x). Else returns x. */
 p2p_view p2pi_filter_own(p2p_collective *c, p2p_view x);
 /** x is being encoded, as a difference to the references unless they are NULL. */

@@ -28,7 +28,6 @@ static const struct {
     { P2P_BY_RULE, ~ON(P2P_BROADCAST), "P2P_BROADCAST has no vectors to combine by P2P_BY_RULE" },
     { P2P_NUMBER, ~ON(P2P_ALL_REDUCE), "P2P_ALL_REDUCE does not accept P2P_NUMBER" },
     { P2P_WEIGHTED | P2P_OWN_RANGE, ON(P2P_GOSSIP), "P2P_WEIGHTED and P2P_OWN_RANGE need P2P_GOSSIP" },
-    { ~0u, ~ON(P2P_PAIRWISE), "P2P_PAIRWISE accepts no flags" },
 };
 
 static int
@@ -46,7 +45,7 @@ wrong_flags(const p2p_collective_config *c, unsigned traits)
 {
     const int references = c->memory == P2P_REFERENCE;
 
-    if ((unsigned)c->route > P2P_PAIRWISE || (unsigned)c->memory > P2P_STORED)
+    if ((unsigned)c->route > P2P_ALL_REDUCE || (unsigned)c->memory > P2P_STORED)
         return "the route or the memory is unknown";
     for (size_t i = 0; i < sizeof flag_rules / sizeof *flag_rules; i++)
         if ((c->flags & flag_rules[i].flags) && !(ON(c->route) & flag_rules[i].routes))
@@ -57,9 +56,8 @@ wrong_flags(const p2p_collective_config *c, unsigned traits)
         return "P2P_EACH and P2P_REPLACES need P2P_REFERENCE";
     if ((c->flags & (P2P_EACH | P2P_SUMMED | P2P_NUMBER)) && (c->others != NULL || c->basis != NULL))
         return "P2P_EACH, P2P_SUMMED and P2P_NUMBER accept no other compressors and no basis";
-    if (((c->flags & P2P_NUMBER) || c->route == P2P_PAIRWISE) &&
-        (c->memory != P2P_FORGET || !(traits & P2PI_IDENTITY) || (c->flags & P2P_BY_RULE)))
-        return "P2P_NUMBER and P2P_PAIRWISE need compressor identity, no memory and no aggregator";
+    if ((c->flags & P2P_NUMBER) && (c->memory != P2P_FORGET || !(traits & P2PI_IDENTITY) || (c->flags & P2P_BY_RULE)))
+        return "P2P_NUMBER needs compressor identity, no memory and no aggregator";
     return NULL;
 }
 
@@ -100,13 +98,11 @@ wrong_use(const p2pi_part *self, const p2p_collective_config *c)
 
     if (self->caller != P2PI_IN_START)
         return "only start may open collectives";
-    if (self->collectives != NULL && (c->route == P2P_PAIRWISE || (self->uses & P2PI_USES_PAIRWISE)))
-        return "a method with P2P_PAIRWISE has no other collective";
     if (self->comm.compact != NULL ||
         (may_be_compact(c) && (self->collectives != NULL || (self->uses & P2PI_USES_DUALS))))
         return "gossip with P2P_SUM_ONLY is the only collective of its method, and is opened before the dual vectors";
-    if (other_size && (c->basis != NULL || c->route == P2P_PAIRWISE))
-        return "a basis and P2P_PAIRWISE need vectors of the size of the iterate";
+    if (other_size && c->basis != NULL)
+        return "a basis needs vectors of the size of the iterate";
     if (!(c->flags & P2P_BY_RULE) || !self->comm.screening.robust || c->memory == P2P_STORED)
         return NULL;
     if (other_size || (c->memory == P2P_REFERENCE ? c->route != P2P_GOSSIP && c->route != P2P_GATHER
@@ -142,8 +138,7 @@ route_of(const p2p_collective_config *config)
     static const p2pi_route *const routes[] = { [P2P_GOSSIP] = &p2pi_route_gossip,
                                                 [P2P_GATHER] = &p2pi_route_gather,
                                                 [P2P_BROADCAST] = &p2pi_route_broadcast,
-                                                [P2P_ALL_REDUCE] = &p2pi_route_reduce,
-                                                [P2P_PAIRWISE] = &p2pi_route_pairwise };
+                                                [P2P_ALL_REDUCE] = &p2pi_route_reduce };
 
     return config->flags & P2P_SUMMED ? &p2pi_route_summed : routes[config->route];
 }
@@ -172,10 +167,7 @@ note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config 
     self->uses |= config->flags & P2P_BY_RULE ? P2PI_USES_RULE : 0;
     self->uses |= config->flags & P2P_SUMMED ? P2PI_USES_SUMS : 0;
     self->uses |= config->flags & P2P_OWN_RANGE ? P2PI_USES_RANGE : 0;
-    if (config->route == P2P_PAIRWISE)
-        self->uses |= P2PI_USES_PAIRWISE;
-    else
-        self->uses |= config->route == P2P_GOSSIP ? P2PI_USES_GOSSIP : P2PI_USES_ROOT;
+    self->uses |= config->route == P2P_GOSSIP ? P2PI_USES_GOSSIP : P2PI_USES_ROOT;
     if (self->chosen != NULL || (c->route != &p2pi_route_gather && c->route != &p2pi_route_reduce))
         return P2P_OK;
     self->chosen = p2pi_arena_take(self->comm.arena, self->setting.nodes);
@@ -217,7 +209,7 @@ open_collective(p2pi_part *self, const p2p_collective_config *config, int compre
         return st;
     if ((c = new_collective(self, route, config, compresses)) == NULL)
         return P2P_ENOMEM;
-    if ((st = route->open(c, config)) != P2P_OK || (st = p2pi_filter_open(c, config)) != P2P_OK ||
+    if ((st = route->open(c, config)) != P2P_OK || (st = p2pi_filter_open(c)) != P2P_OK ||
         (st = p2pi_pool_reserve(self->comm.pool, c->shape.dim * p2p_dtype_size(c->shape.type))) != P2P_OK)
         return st;
     c->used = c->transfers;

@@ -27,8 +27,8 @@ void p2pi_engine_destroy(p2pi_engine **self);
 
 /** Properties that never change. */
 typedef struct {
-    int pairwise;    /* the method has no common rounds (P2P_PAIRWISE) */
-    int gossips;     /* the method uses the mixing matrix */
+    int may_be_patient; /* the method and all other settings allow the swarm key patience */
+    int gossips;        /* the method uses the mixing matrix */
     int repeats;     /* every node computes the common model: after a change, all follow one (p2pi_engine_follow) */
     int ring;        /* the nodes add their messages around a ring */
     int centre;      /* this node is the centre of a star, and the other nodes depend on it */
@@ -51,7 +51,6 @@ typedef enum {
     P2PI_TASK_GRADIENT, /* compute the gradient at x into config.gradient, and report it by p2pi_engine_gradient */
     P2PI_TASK_SEND,     /* send `message` to all neighbours */
     P2PI_TASK_LISTEN,   /* receive `number` messages from each neighbour; repeated until p2pi_engine_close */
-    P2PI_TASK_PAIR,     /* send `message` to one neighbour, and do not wait for the reply */
     P2PI_TASK_SUM,      /* replace `share` by its masked sum over all nodes, then call p2pi_engine_close */
     P2PI_TASK_TIME,     /* nothing can be done until p2pi_engine_ready, or p2pi_engine_end_step */
     P2PI_TASK_NONE      /* the round is complete */
@@ -63,7 +62,7 @@ typedef struct {
     uint32_t draw;        /* GRADIENT: number of the minibatch, or P2P_ALL_SAMPLES */
     size_t hop;           /* SEND, LISTEN: increases within a round, from 0; it may exceed 255 */
     size_t number;        /* SEND: index of the message in its hop, in ascending order. LISTEN: their count, > 0 */
-    p2pi_message message; /* SEND, PAIR: valid until the hop is closed. An empty message is sent, too */
+    p2pi_message message; /* SEND: valid until the hop is closed. An empty message is sent, too */
     /**
      * SEND: NULL if all neighbours get `message`. Else the message of each neighbour: `message` itself (same address),
      * an empty one, or another one. The array is valid until the next call of the engine.
@@ -120,21 +119,6 @@ int p2pi_engine_refused(const p2pi_engine *self, size_t neighbour);
  * or the option cannot change during a run. The change is no part of p2pi_engine_memory.
  */
 p2p_status p2pi_engine_set(p2pi_engine *self, const char *option, const char *value, int apply);
-
-/* ---- methods without common rounds. Call these between two rounds, or while a gradient is computed */
-
-/**
- * Process the request of a neighbour with vector y: x += d, with d = fraction (y - x) and 0 < fraction <= 1/2. `out`
- * has traits.longest bytes and receives d. P2P_EPROTO: the request is invalid, and nothing has changed.
- */
-p2p_status p2pi_engine_pair_reply(p2pi_engine *self, double fraction, const uint8_t *bytes, size_t size, uint8_t *out,
-                                  size_t *len);
-/** Process the reply d of a neighbour: x -= d. P2P_EPROTO as above. */
-p2p_status p2pi_engine_pair_finish(p2pi_engine *self, const uint8_t *bytes, size_t size);
-/** Write a request outside of a round to traits.longest bytes at `out`. P2P_EDIVERGED. */
-p2p_status p2pi_engine_pair_request(p2pi_engine *self, uint8_t *out, size_t *len);
-/** Returns ||d|| / ||x|| of the last request or reply. */
-double p2pi_engine_pair_distance(const p2pi_engine *self);
 
 /* ---- edges and state */
 

@@ -187,7 +187,7 @@ describe_message(p2pi_engine *self, const p2pi_transfer *t, p2pi_task *task)
 {
     const p2pi_group *g = t->group;
 
-    task->kind = self->traits.pairwise ? P2PI_TASK_PAIR : P2PI_TASK_SEND;
+    task->kind = P2PI_TASK_SEND;
     task->number = self->at.handed++;
     task->message = t->message[g->degree];
     for (size_t j = 0; j < g->degree; j++) {
@@ -279,8 +279,7 @@ close_parts(p2pi_engine *self, size_t end)
 {
     const size_t first = self->at.closed;
 
-    for (size_t j = 0; self->at.handed > 0 && !self->traits.pairwise && j <= p2pi_first_part(self)->comm.group.degree;
-         j++)
+    for (size_t j = 0; self->at.handed > 0 && j <= p2pi_first_part(self)->comm.group.degree; j++)
         note_heard(self, j, end);
     self->at.closed = end;
     return for_parts(self, p2pi_stage_close, first, end);
@@ -338,7 +337,7 @@ await_messages(p2pi_engine *self, p2pi_task *task)
         task->share = (p2p_vec){ share->values, share->count, P2P_F64 };
         return P2P_OK;
     }
-    if (self->at.handed == 0 || self->traits.pairwise)
+    if (self->at.handed == 0)
         return close_hop(self);
     task->kind = P2PI_TASK_LISTEN;
     task->number = self->at.handed;

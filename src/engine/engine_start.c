@@ -3,6 +3,7 @@
 
 #include "base/fail.h"
 #include "collective/resync.h"
+#include "engine/fitting.h"
 #include "engine/windows.h"
 #include "problem/problems.h"
 
@@ -106,7 +107,7 @@ traits_of(const p2pi_parts *parts)
 {
     const p2pi_part *first = parts->at[0];
     const p2pi_group *g = &first->comm.group;
-    p2pi_engine_traits t = { .pairwise = (first->uses & P2PI_USES_PAIRWISE) != 0 };
+    p2pi_engine_traits t = { .may_be_patient = p2pi_obstacle_to_patience(first) == NULL };
 
     t.gossips = (first->uses & P2PI_USES_GOSSIP) != 0;
     t.ring = g->graph == P2PI_RING;
@@ -156,7 +157,6 @@ set_up(p2pi_engine *self, const p2pi_engine_config *config)
     if ((st = p2pi_arena_new(&self->arena)) != P2P_OK ||
         (st = p2pi_gradients_init(&self->gradients, config, self->arena)) != P2P_OK ||
         (st = take_start(self, config)) != P2P_OK || (st = start_parts(self, *config)) != P2P_OK ||
-        (self->traits.pairwise && (st = new_vector(self, &self->exchanged)) != P2P_OK) ||
         (st = initialise(self)) != P2P_OK)
         return st;
     self->each = p2pi_arena_array(self->arena, p2pi_first_part(self)->comm.group.degree, sizeof *self->each);

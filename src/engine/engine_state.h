@@ -49,7 +49,6 @@ struct p2pi_engine {
     int deferred;        /* `initial` needs a gradient of the program, and runs in the first round */
     int32_t initialised; /* `initial` has run */
     p2pi_message *each;  /* of p2pi_task */
-    p2p_vec exchanged;   /* P2P_PAIRWISE: d of the last request or reply */
     uint32_t printed;    /* checksum of the options that `parameters` shows */
     char *parameters;
     size_t parameters_size;

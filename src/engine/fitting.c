@@ -104,13 +104,35 @@ declared_problem(const p2pi_part *part)
     return P2P_OK;
 }
 
+const char *
+p2pi_obstacle_to_patience(const p2pi_part *part)
+{
+    if (!(part->method->traits & P2P_METHOD_PATIENT))
+        return "the method needs every message in its round; use cold, dyna-cold or acold";
+    if (part->comm.screening.robust)
+        return "a robust aggregator needs all neighbours, because an attacker could choose who is late";
+    if (part->comm.filter != NULL)
+        return "a filter or an attack needs common rounds";
+    return part->comm.storage > P2PI_STORE_FULL ? "each edge needs its own references; use state full" : NULL;
+}
+
+static p2p_status
+declared_patience(const p2pi_part *part)
+{
+    const char *obstacle = part->comm.patient ? p2pi_obstacle_to_patience(part) : NULL;
+
+    if (obstacle == NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP, "`patience` does not work with method \"%s\": %s", part->setting.method, obstacle);
+}
+
 p2p_status
 p2pi_fits_declared(const p2pi_part *part, unsigned compressor_traits)
 {
     p2p_status st;
 
     if ((st = declared_variables(part)) != P2P_OK || (st = declared_compressor(part, compressor_traits)) != P2P_OK ||
-        (st = declared_topology(part)) != P2P_OK)
+        (st = declared_topology(part)) != P2P_OK || (st = declared_patience(part)) != P2P_OK)
         return st;
     return declared_problem(part);
 }
@@ -141,11 +163,6 @@ used_topology(const p2pi_part *part)
                         "method \"%s\" ties its duals to one symmetric W: topology \"%s\" changes from round to "
                         "round; use gt, cgt, beer, choco or dgd",
                         method, topology);
-    if ((part->uses & P2PI_USES_PAIRWISE) && part->setting.topology != 0)
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"%s\" has no common rounds, but topology \"%s\" needs them; use a constant undirected topology",
-            method, topology);
     return P2P_OK;
 }
 

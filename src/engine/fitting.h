@@ -8,5 +8,7 @@
 p2p_status p2pi_fits_declared(const p2pi_part *part, unsigned compressor_traits);
 /** After `start`, by the features that it has used. P2P_ENOTSUP. */
 p2p_status p2pi_fits_started(p2pi_part *part, unsigned compressor_traits);
+/** Returns the reason why the swarm key patience cannot work, or NULL. */
+const char *p2pi_obstacle_to_patience(const p2pi_part *part);
 
 #endif

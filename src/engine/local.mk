@@ -6,7 +6,6 @@ libcore_la_SOURCES += \
 	%D%/engine.h \
 	%D%/engine_config.h \
 	%D%/engine_edges.c \
-	%D%/engine_pairwise.c \
 	%D%/engine_report.c \
 	%D%/engine_round.c \
 	%D%/engine_start.c \

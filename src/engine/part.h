@@ -19,11 +19,10 @@ enum {
     P2PI_USES_RULE = 2,       /* the aggregator of the swarm */
     P2PI_USES_RANGE = 4,
     P2PI_USES_DUALS = 8,
-    P2PI_USES_ROOT = 16, /* any route but gossip and pairwise */
+    P2PI_USES_ROOT = 16, /* any route but gossip */
     P2PI_USES_SUMS = 32,
-    P2PI_USES_PAIRWISE = 64,
-    P2PI_USES_GOSSIP = 128,
-    P2PI_USES_PACE = 256
+    P2PI_USES_GOSSIP = 64,
+    P2PI_USES_PACE = 128
 };
 
 enum { P2PI_AGREED_MAX = 8, P2PI_WARNING_MAX = 384 };

@@ -143,6 +143,7 @@ new_part(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec 
                               .method = part->method->entry.name,
                               .filter = config->filter,
                               .storage = storage_of(config),
+                              .patient = config->patient,
                               .share = { .entry_bits = config->masked_bits },
                               .part = (uint32_t)self->count };
     *out = self->at[self->count++] = part;
@@ -223,7 +224,7 @@ obstacle(const p2pi_part *whole, size_t chunk)
     const p2p_separability needed = chunk > 0 ? P2P_SEPARABLE_BY_ENTRIES : P2P_SEPARABLE_BY_LAYERS;
 
     if (whole->context.separable < needed || whole->agreed_count > 0 || whole->comm.basis != NULL ||
-        (whole->uses & (P2PI_USES_PAIRWISE | P2PI_USES_RANGE)))
+        (whole->uses & P2PI_USES_RANGE))
         return "the method";
     if ((p2p_problem_flags(whole->context.problem) & P2P_PROBLEM_PROX) || !p2pi_prox_is_free(&whole->prox))
         return "the proximal operator";

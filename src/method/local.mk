@@ -32,7 +32,6 @@ libcore_la_SOURCES += \
 	%D%/gossip/nids.c \
 	%D%/gossip/msda.c \
 	%D%/gossip/opapc.c \
-	%D%/gossip/pairwise.c \
 	%D%/gossip/robust.c \
 	%D%/gossip/safeguard.c %D%/gossip/safeguard.h \
 	%D%/gossip/sgp.c \

@@ -157,7 +157,7 @@ milliseconds_to_wait(const p2pi_machine *machine, double age)
         return (int)fmin(WAIT_OPENING + 500 * age, WAIT_OPENING_MAX);
     if (state.awaits_filter)
         return 1;
-    if (!state.listens)
+    if (!state.patient)
         return WAIT_RUNNING;
     left = ceil((p2pi_machine_due(machine) - p2pi_clock()) * 1000);
     return (int)fmax(1, fmin(left, WAIT_RUNNING));
@@ -196,13 +196,13 @@ obey_requests(p2pi_driver *self, double now)
         p2pi_machine_leave(self->machine, now);
 }
 
-/* Pass on the received messages. An asynchronous machine gets several messages between two steps. */
+/* Pass on the received messages. A machine with patience must not miss those that have arrived. */
 static int
 receive(p2pi_driver *self, int max_wait)
 {
     const int got = p2pi_zmq_receive(self->link, max_wait);
 
-    for (int i = 0; got && p2pi_machine_look(self->machine).listens && i < AT_ONCE; i++)
+    for (int i = 0; got && p2pi_machine_look(self->machine).patient && i < AT_ONCE; i++)
         if (!p2pi_zmq_receive(self->link, 0))
             break;
     return got;
@@ -303,10 +303,10 @@ p2pi_drive_step(p2pi_driver *self, int max_wait, int *due)
     if (worked)
         p2pi_machine_time_waits(self->machine, p2pi_clock());
     *due = milliseconds_to_wait(self->machine, now - self->started);
-    if (!worked || p2pi_machine_look(self->machine).listens) {
+    if (!worked) {
         const int wait = max_wait < *due ? max_wait : *due;
 
-        got = receive(self, worked ? 0 : wait);
+        got = receive(self, wait);
         attend(self, got);
     }
     return outcome(self, worked || got);

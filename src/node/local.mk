@@ -64,8 +64,6 @@ libcore_la_SOURCES += \
 	%D%/protocol/masked_start.c %D%/protocol/masked_start.h \
 	%D%/protocol/message_kinds.c %D%/protocol/message_kinds.h \
 	%D%/protocol/mode.h \
-	%D%/protocol/pairwise_exchange.c %D%/protocol/pairwise_exchange.h \
-	%D%/protocol/pairwise_mode.c %D%/protocol/pairwise_mode.h \
 	%D%/protocol/recording.c %D%/protocol/recording.h \
 	%D%/protocol/requests.c %D%/protocol/requests.h \
 	%D%/protocol/returning.c %D%/protocol/returning.h \

@@ -131,7 +131,7 @@ measure(p2pi_miniature *self)
     traits = *p2pi_engine_traits_of(engine);
     p2pi_engine_destroy(&engine);
     self->mixing = traits.uniform || p2p_topology_traits(self->config.topology) ? 1 / self->config.figures->gap : 1;
-    return traits.pairwise ? p2p_fail(P2P_ENOTSUP, "a dry run needs common rounds") : measure_compressors(self);
+    return measure_compressors(self);
 }
 
 /* The miniature has its own seed, so that runs with different seeds have equal parameters. */

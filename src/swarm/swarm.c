@@ -14,6 +14,7 @@
 #include "base/option_value.h"
 #include "base/spec.h"
 #include "base/text.h"
+#include "base/units_text.h"
 #include "swarm/catalogue.h"
 #include "swarm/description.h"
 #include "swarm/granularity.h"
@@ -83,6 +84,9 @@ static const p2p_option keys[] = {
     { "tolerance", P2P_OPT_REAL, "0", "0", NULL,
       "end when a proven bound on f - f* is at most this; auto: at machine precision; 0: never",
       offsetof(p2pi_description, tolerance) },
+    { "patience", P2P_OPT_TEXT, "never", NULL, NULL,
+      "time after which a round continues without late neighbours; auto: 1.5 usual rounds",
+      offsetof(p2pi_description, patience) },
     { "round-timeout", P2P_OPT_TIME, "10s", "10ms", "1d", "time without a message after which a neighbour has failed",
       offsetof(p2pi_description, round_timeout) },
     { "round-timeout-most", P2P_OPT_TIME, "60s", "10ms", "1d",
@@ -122,15 +126,29 @@ spec_of(const p2pi_description *v, const p2p_option *key)
     return is_spec ? (const void *)((const char *)v + key->offset) : NULL;
 }
 
+static p2p_status
+read_patience(const char *text, double *seconds)
+{
+    if (strcmp(text, "never") == 0 || strcmp(text, "auto") == 0)
+        *seconds = text[0] == 'n' ? INFINITY : NAN;
+    else if (!p2pi_quantity_read(P2P_TIME, text, seconds) || !(*seconds >= 0))
+        return p2p_fail(P2P_EINVAL,
+                        "description \"swarm\": patience=%.80s: expected never, auto or a time such as 50ms", text);
+    return P2P_OK;
+}
+
 /* A spec is parsed when it is set, so that the error can name the line. Its files are read later. */
 static p2p_status
 store(p2p_swarm *self, size_t i, const char *value)
 {
     const int is_spec = spec_of(&self->values, &keys[i]) != NULL;
     p2p_option key = keys[i];
+    double patience;
     p2p_spec spec;
     p2p_status st = is_spec ? p2p_spec_parse(key.key, value, &spec) : P2P_OK;
 
+    if (strcmp(key.key, "patience") == 0 && (st = read_patience(value, &patience)) == P2P_OK)
+        self->values.patience_seconds = patience;
     if (strcmp(key.key, "tolerance") == 0)
         key.value = "auto"; /* the parser accepts this word only as a default */
     if (st != P2P_OK ||

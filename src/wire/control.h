@@ -119,9 +119,6 @@ typedef struct {
 size_t p2pi_heartbeat_write(uint8_t *out, const p2pi_heartbeat *heartbeat);
 p2p_status p2pi_heartbeat_read(const uint8_t *bytes, size_t len, p2pi_heartbeat *out);
 
-/** PAIR_REQUEST: the first byte is the number of other open requests of the sender. The encoded vector follows. */
-enum { P2PI_REQUEST_PREFIX_BYTES = 1 };
-
 /** LINK_STATE: the larger version wins. */
 typedef struct {
     uint32_t low, high; /* node numbers, low < high */

@@ -37,8 +37,6 @@ typedef enum {
     P2PI_BYE,            /* last message of the sender, with the reason of its end */
     P2PI_ENQUIRY,        /* request for the health of the receiver, from any member */
     P2PI_HEALTH,         /* its reply, as text */
-    P2PI_PAIR_REQUEST,   /* request of a pairwise exchange, with a vector */
-    P2PI_PAIR_REPLY,     /* its reply: the displacement of the sender. Empty: the request is declined */
     P2PI_MODEL_REQUEST,  /* request for the model of the receiver (node/agreement/model_transfer.h) */
     P2PI_MODEL,          /* its reply */
     P2PI_SET,            /* changed options (node/agreement/option_changes.h) */
@@ -56,7 +54,7 @@ typedef enum {
 } p2pi_kind;
 
 enum {
-    P2PI_FLAG_STOP = 1, /* ENQUIRY, and the pairwise mode: a request to stop */
+    P2PI_FLAG_STOP = 1, /* ENQUIRY: a request to stop */
     P2PI_FLAG_ZSTD = 2  /* DATA: the payload is packed by zstd */
 };
 

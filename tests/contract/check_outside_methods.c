@@ -124,24 +124,6 @@ at_half(void *self, p2p_context *m)
 static const p2p_stage game_stages[] = { { at_x, send_gradient, NULL, half_step },
                                          { at_half, send_gradient, NULL, whole_step } };
 
-/* ---- asynchronous: gradient steps of decreasing size, and means with random neighbours */
-
-static p2p_status
-meet_start(void *self, p2p_context *m)
-{
-    return p2p_open(m, &((outside *)self)->up,
-                    &(p2p_collective_config){ .route = P2P_PAIRWISE, .compressor = "identity" });
-}
-
-static p2p_status
-meet_send(void *self, p2p_context *m)
-{
-    p2p_vec_axpy(m->x, -m->step / (m->round + 1), p2p_view_of(m->g));
-    return p2p_send(m, ((outside *)self)->up, p2p_view_of(m->x));
-}
-
-static const p2p_stage meet_stages[] = { { at_x, meet_send, NULL, NULL } };
-
 static const p2p_option options[2] = { { "step", P2P_OPT_STEP, "0.5", "(0", NULL, "step size",
                                          offsetof(outside, common.step) } };
 
@@ -149,9 +131,9 @@ static const p2p_option options[2] = { { "step", P2P_OPT_STEP, "0.5", "(0", NULL
     .size = sizeof(p2p_method), .entry = { "my-" #id, "a test", "", options, offsetof(outside, up) },                \
     .instance_size = sizeof(outside), .start = id##_start, .stages = id##_stages,                                    \
     .stage_count = sizeof id##_stages / sizeof(p2p_stage)
-static const p2p_method methods[] = {
-    { METHOD(root) }, { METHOD(reduce) }, { METHOD(game), .traits = P2P_METHOD_GAMES }, { METHOD(meet) }
-};
+static const p2p_method methods[] = { { METHOD(root) },
+                                      { METHOD(reduce) },
+                                      { METHOD(game), .traits = P2P_METHOD_GAMES } };
 
 /* ---- problems: node i has the point c_i with entries j + 2 i, and the solution is the mean of these points */
 
@@ -232,7 +214,6 @@ static const example examples[] = {
     { "my-reduce", "ring", "identity", "sim", 0, 1e-9, 0 },
     { "my-reduce", "star", "identity", "sim", 0, 1e-9, 0 },
     { "my-game", "star", "identity", "sim", P2P_PROBLEM_GAME, 1e-9, 0 },
-    { "my-meet:step=1", "ring", "identity", "sim:latency=0.001,compute=0.01", 0, 0.1, 0 },
 };
 
 START_TEST(every_node_reaches_the_solution)

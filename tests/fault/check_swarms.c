@@ -86,9 +86,7 @@ START_TEST(no_node_waits_for_a_slow_process)
 {
     enum { N = 6, ROUNDS = 200 };
 
-    crowd_prepare(&c, N, "tcp", 1,
-                  KEYS("rounds=200", "method=pairwise:decay=0.5", "compressor=identity", "topology=exponential",
-                       "round-timeout=60"));
+    crowd_prepare(&c, N, "tcp", 1, KEYS("rounds=200", "patience=auto", "topology=exponential", "round-timeout=60"));
     crowd_slow(&c, 2, 10);
     crowd_start_all(&c);
     for (size_t i = 0; i < N; i++)
@@ -107,11 +105,9 @@ START_TEST(no_node_waits_for_a_slow_process)
 }
 END_TEST
 
-START_TEST(asynchronous_processes_go_on_without_a_killed_one)
+START_TEST(patient_processes_go_on_without_a_killed_one)
 {
-    crowd_prepare(&c, 5, "tcp", 1,
-                  KEYS("rounds=400", "method=pairwise:decay=0.5", "compressor=identity", "topology=complete",
-                       "round-timeout=2"));
+    crowd_prepare(&c, 5, "tcp", 1, KEYS("rounds=400", "patience=auto", "topology=complete", "round-timeout=2"));
     for (size_t i = 0; i < 5; i++)
         c.pause[i] = 0.003;
     crowd_start_all(&c);
@@ -127,10 +123,9 @@ START_TEST(asynchronous_processes_go_on_without_a_killed_one)
 }
 END_TEST
 
-START_TEST(a_request_stops_an_asynchronous_swarm)
+START_TEST(a_request_stops_a_swarm_with_patience)
 {
-    crowd_prepare(&c, 4, "ipc", 0,
-                  KEYS("rounds=4000000000", "method=pairwise", "compressor=identity", "topology=ring"));
+    crowd_prepare(&c, 4, "ipc", 0, KEYS("rounds=4000000000", "patience=auto", "topology=ring"));
     for (size_t i = 0; i < 4; i++)
         c.pause[i] = 0.001;
     crowd_start_all(&c);
@@ -382,8 +377,8 @@ main(void)
     tcase_add_loop_test(tc, processes_do_what_the_simulator_does, 0, 4);
     tcase_add_loop_test(tc, processes_find_the_rounds_of_a_schedule, 0, 4);
     tcase_add_test(tc, no_node_waits_for_a_slow_process);
-    tcase_add_test(tc, asynchronous_processes_go_on_without_a_killed_one);
-    tcase_add_test(tc, a_request_stops_an_asynchronous_swarm);
+    tcase_add_test(tc, patient_processes_go_on_without_a_killed_one);
+    tcase_add_test(tc, a_request_stops_a_swarm_with_patience);
     tcase_add_test(tc, a_killed_process_leaves_the_others_running);
     tcase_add_loop_test(tc, processes_gather_in_any_order, 0, 3);
     tcase_add_test(tc, a_process_that_is_started_again_joins);

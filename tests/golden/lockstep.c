@@ -97,8 +97,6 @@ lockstep_new(lockstep *out, const p2pi_engine_config *common, p2p_problem *const
             config.start = (p2p_view){ (const char *)start + i * dim * p2p_dtype_size(type), dim, type };
         st = add_node(out, &config);
     }
-    if (st == P2P_OK && (out->answer = malloc(p2pi_engine_traits_of(out->engines[0])->longest)) == NULL)
-        st = P2P_ENOMEM;
     if (st != P2P_OK)
         lockstep_clear(out);
     else
@@ -116,9 +114,7 @@ lockstep_clear(lockstep *self)
     free(self->sent);
     self->sent = NULL;
     free(self->engines);
-    free(self->answer);
     self->engines = NULL;
-    self->answer = NULL;
     p2pi_pool_destroy(&self->pool);
 }
 
@@ -143,7 +139,7 @@ keep(lockstep_sent *sent, const p2pi_task *task, size_t degree)
         sent->told[task->number * degree + k] = task->each != NULL ? task->each[k] : task->message;
 }
 
-/* Node i works until it listens, has a request for a neighbour, or has finished its round. */
+/* Node i works until it listens or has finished its round. */
 static p2p_status
 advance(lockstep *self, size_t i)
 {
@@ -153,8 +149,6 @@ advance(lockstep *self, size_t i)
     p2p_status st;
 
     while ((st = p2pi_engine_next(self->engines[i], &task)) == P2P_OK && task.kind == P2PI_TASK_SEND)
-        keep(&self->sent[i], &task, degree);
-    if (task.kind == P2PI_TASK_PAIR)
         keep(&self->sent[i], &task, degree);
     self->sent[i].listens = task.kind == P2PI_TASK_LISTEN;
     bits += p2pi_engine_counts(self->engines[i]).bits_nominal;
@@ -199,54 +193,11 @@ deliver(lockstep *self, size_t from, size_t to, uint32_t round)
     return st;
 }
 
-/* Event t of asynchronous gossip: node i asks neighbour j, both drawn. */
-static p2p_status
-meet(lockstep *self, uint32_t round, uint32_t t)
-{
-    p2p_random draw = p2p_random_open(self->seed, 0, t, P2P_STREAM_TOPOLOGY);
-    const p2pi_message *asks;
-    p2p_neighbourhood at;
-    size_t i, k, j, len;
-    double u[2];
-    p2p_status st;
-
-    p2p_random_uniform(&draw, 2, u);
-    i = (size_t)(u[0] * (double)self->count);
-    at = p2p_topology_at(self->topology, i);
-    k = (size_t)(u[1] * (double)at.degree);
-    j = at.peers[k];
-    if ((st = lockstep_begin(self, i, round)) != P2P_OK)
-        return st;
-    asks = self->sent[i].message;
-    if ((st = p2pi_engine_pair_reply(self->engines[j], 0.5, asks[0].bytes, asks[0].len, self->answer, &len)) !=
-            P2P_OK ||
-        (st = p2pi_engine_pair_finish(self->engines[i], self->answer, len)) != P2P_OK)
-        return st;
-    return advance(self, i);
-}
-
-/* As many events as there are nodes. */
-static p2p_status
-meetings(lockstep *self, uint32_t round)
-{
-    p2p_status st = P2P_OK;
-
-    for (uint32_t e = 0; e < self->count && st == P2P_OK; e++)
-        st = meet(self, round, round * (uint32_t)self->count + e);
-    self->bits_encoded = 0;
-    for (size_t i = 0; i < self->count; i++)
-        self->bits_encoded += p2pi_engine_counts(self->engines[i]).bits_nominal;
-    self->bits_sent = self->bits_encoded;
-    return st;
-}
-
 p2p_status
 lockstep_round(lockstep *self, uint32_t round)
 {
     p2p_status st = P2P_OK;
 
-    if (p2pi_engine_traits_of(self->engines[0])->pairwise)
-        return meetings(self, round);
     for (size_t i = 0; i < self->count && st == P2P_OK; i++)
         st = lockstep_begin(self, i, round);
     while (st == P2P_OK && self->sent[0].listens) {

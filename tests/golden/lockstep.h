@@ -18,7 +18,6 @@ typedef struct {
     p2pi_engine **engines;
     const p2p_topology *topology;
     p2pi_pool *pool;
-    uint8_t *answer; /* of asynchronous meetings */
     uint64_t seed;
     double bits_encoded, bits_sent; /* nominal: a message once, and once a receiver */
     double bits_up, bits_down;      /* of bits_encoded with a hub: towards it, and from it */
@@ -55,7 +54,6 @@ typedef struct {
 lockstep_state lockstep_state_at(const p2pi_engine *engine, size_t i);
 void *lockstep_state_named(const p2pi_engine *engine, const char *name);
 
-/** One round; of an asynchronous method, as many meetings as there are nodes, one after the other. */
 p2p_status lockstep_round(lockstep *self, uint32_t round);
 /** Rounds first .. last - 1. */
 p2p_status lockstep_rounds(lockstep *self, uint32_t first, uint32_t last);

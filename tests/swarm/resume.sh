@@ -55,7 +55,7 @@ EOF
     cat "m-$method.err"
     return 1
 }
-"$P2POPT" list methods | awk '{ print $1 }' | grep -v -e pairwise -e admm -e '^$' -e : >methods
+"$P2POPT" list methods | awk '{ print $1 }' | grep -v -e admm -e '^$' -e : >methods
 [ "$(wc -l <methods)" -ge 60 ] || echo "Bail out! only $(wc -l <methods) methods"
 while read -r method; do
     check "$method resumes" one_method </dev/null
@@ -228,10 +228,4 @@ node() {
     started="$started $pid"
 }
 check "a killed node comes back into the running swarm from its checkpoint" back
-pairs() {
-    "$P2POPT" run --nodes 4 --topology ring --method pairwise --compressor identity --problem quadratic --transport sim \
-        --rounds 20 --checkpoint pairs 2>pairs.err
-    is $? 2 status && said pairs.err "no rounds in common"
-}
-check "a method without common rounds has no checkpoints" pairs
 plan

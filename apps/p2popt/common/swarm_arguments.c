@@ -41,6 +41,7 @@ static const command_option layout[] = {
     SWARM_KEY("name", NULL, NULL),
     SWARM_KEY("channel", "CHANNEL", NULL),
     OPTION_GROUP(GROUP_FAILURES),
+    SWARM_KEY("patience", "never|auto|TIME", NULL),
     SWARM_KEY("round-timeout", NULL, NULL),
     SWARM_KEY("round-timeout-most", NULL, NULL),
     SWARM_KEY("connect-timeout", NULL, NULL),

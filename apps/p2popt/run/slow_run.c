@@ -93,10 +93,9 @@ method_is_among(const slow_run *run, const char *const *names)
 static int
 is_inexact(const slow_run *run)
 {
-    static const char *const always[] = { "dgd",           "choco",        "choco-opt", "squarm",
-                                          "deepsqueeze",   "one-peer",     "sgp",       "pairwise",
-                                          "robust-gossip", "robust-choco", "local-sgd", "fedcom",
-                                          "qsparse-local", "d-eg",         "local-eg",  NULL };
+    static const char *const always[] = { "dgd",      "choco",         "choco-opt",     "squarm",       "deepsqueeze",
+                                          "one-peer", "sgp",           "robust-gossip", "robust-choco", "local-sgd",
+                                          "fedcom",   "qsparse-local", "d-eg",          "local-eg",     NULL };
     static const char *const with_compression[] = { "dqsgd",    "dcgd", "dcgd+",  "ef-sgd", "ec-sgd",
                                                     "liec-sgd", "cafe", "cafe-s", NULL };
 

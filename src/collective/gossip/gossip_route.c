@@ -225,7 +225,6 @@ const p2pi_route p2pi_route_gossip = {
     .finish = p2pi_encoding_finish,
     .laplacian = gossip_laplacian,
 };
-const p2pi_route p2pi_route_pairwise = { .open = gossip_open, .send = gossip_send };
 
 double
 p2pi_squared_distance(const p2pi_comm *comm, size_t neighbour)

@@ -1,5 +1,5 @@
 /*
- * P2P_GOSSIP and P2P_PAIRWISE. A neighbour that was not heard counts as having the vector of this node. Its edge then adds
+ * P2P_GOSSIP. A neighbour that was not heard counts as having the vector of this node. Its edge then adds
  * nothing to a Laplacian, and its weight is added to that of this node.
  */
 #ifndef P2PI_GOSSIP_ROUTE_H
@@ -7,7 +7,7 @@
 
 #include "collective/route.h"
 
-extern const p2pi_route p2pi_route_gossip, p2pi_route_pairwise;
+extern const p2pi_route p2pi_route_gossip;
 
 /** See p2p_receive_into. */
 p2p_status p2pi_mix(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z);

@@ -25,20 +25,20 @@ struct p2pi_option_changes {
     p2pi_outbox *outbox;
     p2pi_set_fn *set;
     void *user;
-    int at_once, has_updates;
+    int has_updates;
     size_t count;
     option_change table[CHANGES_MAX];
     uint8_t received[][P2PI_OPTION_CHANGES_BYTES]; /* last table of each neighbour, if confirmations are needed */
 };
 
 p2pi_option_changes *
-p2pi_option_changes_new(const p2pi_node_state *node, p2pi_outbox *outbox, int at_once, p2pi_set_fn *set, void *user)
+p2pi_option_changes_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_set_fn *set, void *user)
 {
     p2pi_option_changes *self = p2pi_arena_take(
         node->arena, sizeof *self + (p2pi_doubted(node) > 0 ? node->near.degree : 0) * sizeof *self->received);
 
     if (self != NULL)
-        *self = (p2pi_option_changes){ .node = node, .outbox = outbox, .set = set, .user = user, .at_once = at_once };
+        *self = (p2pi_option_changes){ .node = node, .outbox = outbox, .set = set, .user = user };
     return self;
 }
 
@@ -153,7 +153,7 @@ p2pi_option_changes_repeat(p2pi_option_changes *self, size_t i)
         p2pi_outbox_control(self->outbox, i, P2PI_SET, self->node->round, bytes, len);
 }
 
-/* The version is the round. Without common rounds, it must also exceed all known versions. */
+/* The version is the round. */
 static void
 schedule(p2pi_option_changes *self, size_t i)
 {
@@ -162,10 +162,7 @@ schedule(p2pi_option_changes *self, size_t i)
     self->table[i] = self->table[--self->count];
     change.state = SCHEDULED;
     change.from = change.version = self->node->round;
-    change.wait = self->at_once ? 0 : self->node->graph.diameter + 1;
-    for (const option_change *o = self->table; self->at_once && o < self->table + self->count; o++)
-        if (competes(o, &change) && o->version >= change.version)
-            change.version = o->version + 1;
+    change.wait = self->node->graph.diameter + 1;
     merge(self, &change);
 }
 
@@ -204,8 +201,7 @@ read_record(const p2pi_option_changes *self, const uint8_t *record, option_chang
     out->version = (uint32_t)p2pi_read_uint(&r, 4);
     memcpy(out->option, r.at, OPTION);
     memcpy(out->value, r.at + OPTION, VALUE);
-    if (!is_text(out->option, OPTION) || !is_text(out->value, VALUE) ||
-        out->wait > (self->at_once ? 0 : p2p_swarm_size(self->node->swarm)))
+    if (!is_text(out->option, OPTION) || !is_text(out->value, VALUE) || out->wait > p2p_swarm_size(self->node->swarm))
         return p2p_fail(P2P_EPROTO, "a changed option with an invalid text or delay");
     return self->set(self->user, out->option, out->value, 0) == P2P_OK ? P2P_OK : P2P_EPROTO;
 }

@@ -23,9 +23,8 @@ typedef struct p2pi_option_changes p2pi_option_changes;
 /** Checks a change, and applies it if `apply` is set. */
 typedef p2p_status p2pi_set_fn(void *user, const char *option, const char *value, int apply);
 
-/** at_once: the method has no common rounds, so each node applies a change when it learns of it. */
-p2pi_option_changes *p2pi_option_changes_new(const p2pi_node_state *node, p2pi_outbox *outbox, int at_once,
-                                             p2pi_set_fn *set, void *user);
+p2pi_option_changes *p2pi_option_changes_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_set_fn *set,
+                                             void *user);
 
 /** Request a change. It replaces a request for the same option that was not sent yet. P2P_EINVAL, P2P_ENOSPC. */
 p2p_status p2pi_option_changes_request(p2pi_option_changes *self, const char *option, const char *value);

@@ -90,6 +90,7 @@ typedef struct {
     p2p_dtype type;
     size_t tolerated;  /* number of Byzantine neighbours that the aggregator tolerates */
     int masked;        /* for components. node/protocol asks its mode instead */
+    int patient;       /* a round may continue without late neighbours (swarm key patience) */
     uint64_t silenced; /* a bit for each kind of message that the node neither sends nor accepts */
     uint64_t fingerprint;
     p2pi_arena *arena;

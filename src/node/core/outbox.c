@@ -15,7 +15,7 @@ struct p2pi_outbox {
     const p2pi_node_state *node;
     p2pi_output totals;
     uint32_t end_count, stop;
-    int stop_requested, packs;
+    int packs;
     int full_headers;  /* short headers are switched off */
     uint32_t previous; /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
     p2pi_zstd_payload *zstd;
@@ -64,11 +64,10 @@ p2pi_outbox_use_full_headers(p2pi_outbox *self)
 }
 
 void
-p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop, int stop_requested)
+p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop)
 {
     self->end_count = end_count;
     self->stop = stop;
-    self->stop_requested = stop_requested;
 }
 
 p2pi_output
@@ -90,7 +89,6 @@ p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size
 {
     return (p2pi_header){ .kind = kind,
                           .type = self->node->type,
-                          .flags = self->stop_requested ? P2PI_FLAG_STOP : 0,
                           .fingerprint = self->node->fingerprint,
                           .sender = self->node->rank,
                           .session = self->node->session,

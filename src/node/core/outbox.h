@@ -20,8 +20,8 @@ typedef int p2pi_record_fn(void *record, size_t receiver, const p2pi_packet *pac
 void p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record);
 /** Send no short headers, because the link reads and changes the messages. */
 void p2pi_outbox_use_full_headers(p2pi_outbox *self);
-/** Set the votes on the end of the run (termination.h) for all further headers. stop_requested: P2PI_FLAG_STOP. */
-void p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop, int stop_requested);
+/** Set the votes on the end of the run (termination.h) for all further headers. */
+void p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop);
 
 p2pi_header p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size_t len);
 /** Make a packet. payload NULL: the caller writes it. Returns NULL without memory or for a silenced kind, and logs that. */

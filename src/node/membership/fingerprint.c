@@ -155,6 +155,8 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
         return st;
     if (v->every > 0 && (st = p2pi_hello_add(hello, "local steps", "for a fixed time")) != P2P_OK)
         return st;
+    if (node->patient && (st = p2pi_hello_add(hello, "patience", "yes")) != P2P_OK)
+        return st;
     if (!v->search && (st = p2pi_hello_add(hello, "search", "no")) != P2P_OK)
         return st;
     if (v->state != 0 && (st = p2pi_hello_add(hello, "state", "%s", p2p_swarm_get(node->swarm, "state"))) != P2P_OK)

@@ -122,7 +122,6 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
         const p2pi_change change = receive(self, sender, &message);
 
         p2pi_changes_apply(self, message.from, change);
-        self->mode->detect_end(self);
     }
     p2pi_packet_release(&self->node, &message.packet);
 }

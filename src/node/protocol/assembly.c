@@ -149,11 +149,11 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
                                     .session = self->setup.session,
                                     .type = (p2p_dtype)config->swarm->values.dtype,
                                     .masked = p2p_swarm_unmasked(config->swarm) == NULL,
+                                    .patient = !isinf(config->swarm->values.patience_seconds),
                                     .mean_weight = 1,
                                     .on_log = config->on_log,
                                     .user = config->user };
-    self->mode = self->modes.usual = self->node.masked ? &p2pi_masked_mode : &p2pi_synchronous_mode;
-    self->modes.pairwise = &p2pi_pairwise_mode;
+    self->mode = self->node.masked ? &p2pi_masked_mode : &p2pi_synchronous_mode;
     self->node.silenced = p2pi_kinds_without_handler(self->mode);
     self->join_from = P2PI_NOBODY;
     self->run.began = self->end.requested_at = NAN;

@@ -9,7 +9,6 @@
  *     waits.c             measures the waits, and logs long ones
  *     synchronous_mode.c  the operations for common rounds
  *     masked_mode.c       the operations for rounds of masked sums
- *     pairwise_mode.c     the operations for pairwise exchanges
  *     starting.c          from the handshakes to the first round
  *     masked_start.c      the same for a masked run
  *     start_model.c       the model at which the node starts
@@ -54,7 +53,6 @@
 #include "node/membership/round_skip.h"
 #include "node/protocol/machine.h"
 #include "node/protocol/mode.h"
-#include "node/protocol/pairwise_exchange.h"
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
 #include "node/state/wait_clock.h"
@@ -80,7 +78,7 @@ typedef struct {
     uint32_t round;
 } p2pi_wait;
 
-enum { P2PI_WAITS = 6 };
+enum { P2PI_WAITS = 5 };
 
 /** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
@@ -89,10 +87,7 @@ enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
 struct p2pi_machine {
     p2pi_node_state node;
     p2pi_machine_setup setup;
-    const p2pi_mode *mode; /* engine_setup.c sets it with the engine */
-    struct {               /* assembly.c */
-        const p2pi_mode *usual, *pairwise;
-    } modes;
+    const p2pi_mode *mode;
     p2pi_tables *tables;
     const p2pi_loaded *loaded; /* of the tables */
     p2pi_outbox *outbox;
@@ -125,7 +120,6 @@ struct p2pi_machine {
     p2pi_means *means;                   /* NULL until the first mean */
     p2pi_sums *sums;                     /* NULL until the first sum, unless the run is masked */
     p2pi_engine *engine;                 /* NULL until the swarm has agreed on the constants */
-    p2pi_pairwise *pairwise;             /* NULL unless the mode is pairwise */
 
     struct { /* assembly.c */
         size_t threads;

@@ -18,7 +18,7 @@ p2pi_machine_look(const p2pi_machine *self)
         .rank = self->node.rank,
         .round = self->node.round,
         .started = self->node.phase >= P2PI_RUNNING,
-        .listens = self->mode->asynchronous,
+        .patient = self->node.patient,
         .is_byzantine = is_byzantine,
         .awaits_filter =
             self->given.role == NULL ? self->given.filter.ready != NULL : is_byzantine && self->setup.board != NULL,
@@ -283,7 +283,6 @@ p2pi_ending_review(p2pi_machine *self)
     if (p2pi_members_paused(self->members) || leaves_at_once(self) ||
         (requested == P2P_END_STOPPED && stops_alone(self)))
         p2pi_ending_finish(self, requested);
-    self->mode->detect_end(self);
 }
 
 void
@@ -335,7 +334,7 @@ static int
 claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
 {
     return bye->status == P2P_EDIVERGED || bye->end == P2P_END_TOLERANCE ||
-           (bye->end == P2P_END_ROUNDS && !self->mode->asynchronous && round < self->node.values->rounds);
+           (bye->end == P2P_END_ROUNDS && round < self->node.values->rounds);
 }
 
 /* Programs leave when their data end, so the run is over if all have left. Other nodes that leave may return. */
@@ -371,10 +370,10 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     else if (self->node.phase < P2PI_RUNNING || (bye.status == P2P_EDIVERGED && confirmed))
         p2pi_ending_ok(self, p2pi_ending_failure_of(&bye, message->header.sender));
     else if (bye.status == P2P_OK && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
-        self->mode->follow_end(self, message->header.round);
+        p2pi_termination_merge_stop(&self->termination, message->header.round);
     /* The neighbour takes part as long as its queued vectors last. */
     if (self->node.phase == P2PI_RUNNING &&
-        (self->mode->asynchronous || edge->standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, message->from)))
+        (edge->standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, message->from)))
         return p2pi_because(P2PI_CLOSED, "%s", edge->why);
     return P2PI_NO_CHANGE;
 }

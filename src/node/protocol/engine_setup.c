@@ -37,10 +37,6 @@ check_idle_keys(const p2pi_machine *self, const p2pi_engine_traits *traits)
             P2P_ENOTSUP,
             "mixing=%s does nothing with method=%s: expected mixing auto, or a gossip method such as cold",
             v->mixing.s, v->method.s);
-    if (v->return_timeout > 0 && traits->pairwise)
-        return p2p_fail(P2P_ENOTSUP,
-                        "return-timeout=%g does nothing with method=%s: expected a method with common rounds",
-                        v->return_timeout, v->method.s);
     if (v->batch > 0 && p2pi_start_model_is_own(self))
         return p2p_fail(P2P_ENOTSUP, "batch=%lld does nothing with method=%s: expected a method that uses gradients",
                         (long long)v->batch, v->method.s);
@@ -63,18 +59,15 @@ fit_components(p2pi_machine *self)
     if (traits->messages > UINT16_MAX)
         return p2p_fail(P2P_ENOTSUP, "method %s: %zu messages in a hop: expected at most %d", v->method.s,
                         traits->messages, UINT16_MAX);
-    if (traits->pairwise && (self->signed_digests != NULL || self->checkpoints != NULL))
-        return p2p_fail(P2P_ENOTSUP, "method %s: its nodes have no rounds in common for %s", v->method.s,
-                        self->signed_digests != NULL ? "digest-every" : "checkpoints");
+    if (self->node.patient && self->signed_digests != NULL)
+        return p2p_fail(P2P_ENOTSUP,
+                        "`digest-every` does not work with `patience`: a late neighbour gets other vectors");
     if (!traits->uniform && self->signed_digests != NULL)
         return p2p_fail(P2P_ENOTSUP,
                         "digest-every: method %s on topology %s sends different vectors to its neighbours",
                         v->method.s, v->topology.s);
-    if ((traits->pairwise && (self->pairwise = p2pi_pairwise_new(&self->node, self->outbox)) == NULL) ||
-        (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL))
+    if (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
-    if (traits->pairwise)
-        self->mode = self->modes.pairwise;
     p2pi_summaries_measure(self);
     return p2pi_outbox_reserve(self->outbox, traits->messages);
 }
@@ -85,8 +78,6 @@ p2pi_engine_setup_discard(p2pi_machine *self)
     p2pi_engine_destroy(&self->engine);
     p2pi_model_sync_clear(self->model_sync);
     self->model_sync = NULL;
-    self->pairwise = NULL;
-    self->mode = self->modes.usual;
 }
 
 /* constants: numbers of phase 0 of the agreement. *out points to `compressor`. */
@@ -117,6 +108,7 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
         .timed = self->gauges != NULL,
         .masked_bits = self->mode->masked_bits * self->loaded->words,
         .paced = v->every > 0,
+        .patient = self->node.patient,
         .pool = self->setup.pool,
         .filter = self->given.filter.size > 0 ? &self->given.filter : NULL,
         .storage = (p2pi_storage)v->state,
@@ -163,6 +155,7 @@ p2pi_engine_setup_search(const p2pi_machine *self, double *constants)
     p2pi_factors factors;
     p2p_status st = configure(self, constants, compressor, &config);
 
+    config.patient = 0;
     config.paced = 0; /* the surrogate does tau steps, which are as long as those of a round */
     if (st == P2P_OK && (st = p2pi_search(&config, constants[P2PI_AGREED_DIAGONAL], &factors)) == P2P_OK)
         memcpy(constants + P2PI_AGREED_FACTORS, factors.of, sizeof factors.of);

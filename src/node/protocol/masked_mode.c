@@ -162,12 +162,6 @@ complete(p2pi_machine *self)
 
 /* ---- ticks */
 
-static double
-due(const p2pi_machine *self)
-{
-    return self->clock.due;
-}
-
 /* The open sum lacks site i. */
 static void
 wait_for(p2pi_machine *self, size_t i)
@@ -255,21 +249,7 @@ review(p2pi_machine *self)
     follow_failure(self);
 }
 
-static void
-detect_end(p2pi_machine *self)
-{
-    (void)self;
-}
-
-/* ---- progress */
-
-static uint64_t
-vectors_sent(const p2pi_machine *self)
-{
-    return (uint64_t)llround(p2pi_engine_counts(self->engine).vectors);
-}
-
-/* Only the start, the bye and the means of the other modes call first_round, follow_end and position. */
+/* Only the start of the other mode calls first_round. */
 const p2pi_mode p2pi_masked_mode = {
     .handler = P2PI_MASKED_HANDLER,
     .why_no_bound = "the run is masked, and the method does not test its own iterate",
@@ -283,11 +263,8 @@ const p2pi_mode p2pi_masked_mode = {
     .prepare = prepare,
     .waits = waits,
     .complete = complete,
-    .due = due,
     .tick = tick,
     .review = review,
     .drop = drop,
     .restore = restore,
-    .detect_end = detect_end,
-    .vectors_sent = vectors_sent,
 };

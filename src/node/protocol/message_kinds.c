@@ -4,7 +4,6 @@
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/masked_mode.h"
-#include "node/protocol/pairwise_mode.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
 #include "node/protocol/rounds.h"
@@ -244,16 +243,7 @@ take_masked_sum(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
-/* Before its rounds, a node may not know its mode yet. */
-static p2pi_change
-reject_exchange(p2pi_machine *self, p2pi_node_message *message)
-{
-    if (self->node.phase != P2PI_RUNNING)
-        return p2pi_pairwise_mode_decline(self, message);
-    return p2pi_because(P2PI_INVALID, "%s in a swarm that has common rounds", p2pi_kind_name(message->header.kind));
-}
-
-/* With common rounds, changed options and means are unneeded unless they accompany a vector. */
+/* Changed options and means are unneeded unless they accompany a vector. */
 static p2pi_change
 take_paced(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -335,16 +325,6 @@ take_link_state(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
-/* Without common rounds, an update is the first message of a neighbour that has joined. */
-static p2pi_change
-take_first_link_state(p2pi_machine *self, p2pi_node_message *message)
-{
-    const p2pi_change change = take_link_state(self, message);
-
-    p2pi_requests_repeat(self, message->from);
-    return change;
-}
-
 static p2pi_change
 take_missing(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -389,48 +369,40 @@ enum {
     ALWAYS = OPENED | 1 << P2PI_OPENING
 };
 
-/* Sender, rate limit, phases, and the handlers of the synchronous, the pairwise and the masked mode. */
+/* Sender, rate limit, phases, and the handlers of the synchronous and the masked mode. */
 const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
-    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello, take_hello } },
-    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_welcome, take_masked_welcome } },
-    [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal, take_refusal } },
-    [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, { take_roster, take_roster } },
-    [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_columns, take_columns } },
-    [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers, take_numbers } },
-    [P2PI_AGREED] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING, { take_numbers, take_numbers } },
-    [P2PI_PROPOSE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers, take_numbers } },
-    [P2PI_MODEL_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { serve_model, serve_model } },
-    [P2PI_MODEL] = { P2PI_FROM_SESSION, P2PI_LIMITED, STARTING, { take_model, take_model } },
+    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello } },
+    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_masked_welcome } },
+    [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal } },
+    [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, { take_roster } },
+    [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_columns } },
+    [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers } },
+    [P2PI_AGREED] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING, { take_numbers } },
+    [P2PI_PROPOSE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers } },
+    [P2PI_MODEL_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { serve_model } },
+    [P2PI_MODEL] = { P2PI_FROM_SESSION, P2PI_LIMITED, STARTING, { take_model } },
 
-    [P2PI_DATA] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, OPENED, { take_vector, ignore } },
-    [P2PI_SIGNED_DIGESTS] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_digests, ignore } },
-    [P2PI_MODEL_SYNC] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_sync, ignore } },
-    [P2PI_CHECK] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_check, ignore } },
-    [P2PI_PAIR_REQUEST] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
-    [P2PI_PAIR_REPLY] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { reject_exchange, p2pi_pairwise_mode_take } },
-    [P2PI_SET] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
-    [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_sum, take_sum, take_masked_sum } },
-    [P2PI_ATTACHMENT] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, OPENED, { p2pi_requests_take_attachment, ignore } },
-    [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced, p2pi_requests_take } },
+    [P2PI_DATA] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, OPENED, { take_vector } },
+    [P2PI_SIGNED_DIGESTS] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_digests } },
+    [P2PI_MODEL_SYNC] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_sync } },
+    [P2PI_CHECK] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_check } },
+    [P2PI_SET] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced } },
+    [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_sum, take_masked_sum } },
+    [P2PI_ATTACHMENT] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, OPENED, { p2pi_requests_take_attachment } },
+    [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced } },
 
-    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION,
-                         P2PI_LIMITED,
-                         ALWAYS,
-                         { take_heartbeat, p2pi_pairwise_mode_take, ignore } },
-    [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_notice, ignore } },
-    [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_notice, ignore } },
-    [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_state, ignore } },
-    [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_skip, ignore } },
-    [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_link_state, take_first_link_state } },
-    [P2PI_MISSING] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_missing, take_missing } },
-    [P2PI_STOP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_stop, take_stop, take_stop } },
-    [P2PI_BYE] = { P2PI_FROM_SESSION,
-                   P2PI_LIMITED_FINAL,
-                   ALWAYS,
-                   { p2pi_ending_bye, p2pi_ending_bye, p2pi_masked_mode_bye } },
+    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_heartbeat, ignore } },
+    [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_notice } },
+    [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_notice } },
+    [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_state } },
+    [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_skip } },
+    [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_link_state } },
+    [P2PI_MISSING] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_missing } },
+    [P2PI_STOP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_stop, take_stop } },
+    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS, { p2pi_ending_bye, p2pi_masked_mode_bye } },
 
-    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_enquiry, take_enquiry, take_enquiry } },
-    [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { ignore, ignore, ignore } },
+    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_enquiry, take_enquiry } },
+    [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { ignore, ignore } },
 };
 
 uint64_t

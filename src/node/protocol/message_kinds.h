@@ -20,8 +20,8 @@ typedef struct {
     p2pi_rate_limit limit;
     unsigned phases; /* bit k is set if the message has a use in p2pi_phase k. Otherwise it is unneeded */
     /**
-     * In the synchronous, the pairwise and the masked mode. A masked run neither sends nor accepts a kind without the
-     * third handler. Give it only to a kind whose fields are masked, or do not depend on rows (doc/SECURITY.md).
+     * In the synchronous and the masked mode. A masked run neither sends nor accepts a kind without the
+     * second handler. Give it only to a kind whose fields are masked, or do not depend on rows (doc/SECURITY.md).
      */
     p2pi_handler *take[P2PI_HANDLERS];
 } p2pi_kind_rules;

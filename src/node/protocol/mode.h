@@ -1,9 +1,6 @@
 /*
- * The operations in which the modes of a node differ. In the synchronous mode, all nodes have common rounds. In the
- * pairwise mode, each node has its own rounds, and exchanges its iterate with one neighbour at a time.
- *
- * The method decides between these two. A node is synchronous while it has no engine. The masked mode has common rounds
- * of sums over all nodes. The description decides it, and the node has it from its start.
+ * The operations in which the modes of a node differ. In the synchronous mode, a round sends vectors to the neighbours.
+ * In the masked mode, it consists of sums over all nodes. The description decides the mode.
  */
 #ifndef P2PI_MODE_H
 #define P2PI_MODE_H
@@ -11,15 +8,9 @@
 #include "node/protocol/machine.h"
 
 /** The columns of the handlers in message_kinds.c. */
-typedef enum {
-    P2PI_SYNCHRONOUS_HANDLER,
-    P2PI_PAIRWISE_HANDLER,
-    P2PI_MASKED_HANDLER,
-    P2PI_HANDLERS
-} p2pi_handler_column;
+typedef enum { P2PI_SYNCHRONOUS_HANDLER, P2PI_MASKED_HANDLER, P2PI_HANDLERS } p2pi_handler_column;
 
 typedef struct {
-    int asynchronous; /* 1: the nodes have no common rounds. Else 0 */
     p2pi_handler_column handler;
     const char *why_no_bound; /* NULL: the mode allows optimality checks */
     size_t longest;           /* bytes of a valid packet; 0: the limit follows from the engine */
@@ -45,8 +36,6 @@ typedef struct {
     /** A round is complete. */
     void (*complete)(p2pi_machine *self);
 
-    /** Time of the next tick. */
-    double (*due)(const p2pi_machine *self);
     /** Handle the timeouts during the rounds. */
     void (*tick)(p2pi_machine *self);
     /** Further work of each tick, also before the rounds. NULL: none. */
@@ -56,18 +45,8 @@ typedef struct {
     int (*drop)(p2pi_machine *self, size_t i, int notify, const char *why);
     /** Begin to restore an edge if it is down. Its handshake must be complete. */
     void (*restore)(p2pi_machine *self, size_t i);
-
-    /** After each message and request: advance the termination detection, which may end the run. */
-    void (*detect_end)(p2pi_machine *self);
-    /** A neighbour has reached the regular end of the run, after this round. */
-    void (*follow_end)(p2pi_machine *self, uint32_t round);
-
-    /** The position of a blocking mean (node/agreement/means.h). */
-    uint64_t (*position)(const p2pi_machine *self);
-    /** Number of vectors that the node has sent. */
-    uint64_t (*vectors_sent)(const p2pi_machine *self);
 } p2pi_mode;
 
-extern const p2pi_mode p2pi_synchronous_mode, p2pi_pairwise_mode, p2pi_masked_mode;
+extern const p2pi_mode p2pi_synchronous_mode, p2pi_masked_mode;
 
 #endif

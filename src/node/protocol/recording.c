@@ -70,7 +70,7 @@ p2pi_recording_report(p2pi_machine *self)
         .round = self->node.round,
         .x = p2pi_recording_point(self),
         .personal = p2pi_engine_personal(self->engine),
-        .vectors_sent = self->mode->vectors_sent(self),
+        .vectors_sent = (uint64_t)llround(counts.vectors),
         .bits_sent = counts.bits - 8 * traffic.saved,
         .absences = p2pi_absences_list(absences_of(self), &self->node),
         .absence_count = absences_of(self)->count,
@@ -268,9 +268,8 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
 {
     copies c;
 
-    if (self->mode->asynchronous || isnan(self->run.began) || self->node.round == 0)
-        return p2p_fail(P2P_ENOTSUP, "no checkpoint: %s",
-                        self->mode->asynchronous ? "the method has no common rounds" : "no round is complete");
+    if (isnan(self->run.began) || self->node.round == 0)
+        return p2p_fail(P2P_ENOTSUP, "no checkpoint: no round is complete");
     if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)

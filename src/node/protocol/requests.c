@@ -17,8 +17,7 @@ need_option_changes(p2pi_machine *self)
     if (p2pi_is_silenced(&self->node, P2PI_SET))
         return p2p_fail(P2P_ENOTSUP, "node %u: the options of a masked run cannot change", self->node.rank);
     if (self->option_changes == NULL)
-        self->option_changes =
-            p2pi_option_changes_new(&self->node, self->outbox, self->mode->asynchronous, set_option, self);
+        self->option_changes = p2pi_option_changes_new(&self->node, self->outbox, set_option, self);
     return self->option_changes != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }
 
@@ -35,12 +34,20 @@ need_means(p2pi_machine *self)
 static p2p_status
 need_attachments(p2pi_machine *self)
 {
-    if (!p2pi_has_own_loop(self) || self->node.tolerated > 0 || self->mode->asynchronous)
-        return p2p_fail(P2P_ENOTSUP, "attachments need an own loop, common rounds and no robust aggregator");
+    if (!p2pi_has_own_loop(self) || self->node.tolerated > 0 || self->node.patient)
+        return p2p_fail(P2P_ENOTSUP, "attachments need an own loop, no `patience` and no robust aggregator");
     if (self->attachments == NULL)
         self->attachments =
             p2pi_attachments_new(&self->node, self->outbox, p2pi_model_transfer_kept_max(&self->node));
     return self->attachments != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+}
+
+/* Of a blocking mean. Nodes that wait for the same gradient have the same position. */
+static uint64_t
+position(const p2pi_machine *self)
+{
+    return ((uint64_t)self->node.round << 32) + 1 + (self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0) +
+           (self->run.activity == P2PI_LISTENING);
 }
 
 /* ---- calls of the program */
@@ -73,7 +80,7 @@ p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
 
     if (st != P2P_OK)
         return st;
-    st = p2pi_means_get(self->means, self->mode->position(self), values, count);
+    st = p2pi_means_get(self->means, position(self), values, count);
     p2pi_means_send(self->means, mean_pause);
     return st;
 }
@@ -116,7 +123,7 @@ p2pi_machine_attachment(const p2pi_machine *self, size_t rank, uint32_t round, v
 int
 p2pi_requests_blocked(const p2pi_machine *self)
 {
-    return self->means != NULL && p2pi_means_blocks(self->means, self->mode->position(self));
+    return self->means != NULL && p2pi_means_blocks(self->means, position(self));
 }
 
 void
@@ -148,7 +155,7 @@ p2pi_requests_tick(p2pi_machine *self, int due)
     if (due)
         p2pi_means_tick(self->means);
     if (!p2pi_requests_blocked(self))
-        p2pi_means_abstain(self->means, self->mode->position(self));
+        p2pi_means_abstain(self->means, position(self));
     p2pi_means_send(self->means, mean_pause);
 }
 

@@ -354,15 +354,6 @@ close_round(p2pi_machine *self)
     p2pi_recording_save(self);
 }
 
-void
-p2pi_rounds_request(p2pi_machine *self, const uint8_t *bytes, size_t len)
-{
-    const size_t unreachable = p2pi_pairwise_request(self->pairwise, bytes, len);
-
-    if (unreachable != P2PI_NOBODY)
-        p2pi_changes_apply(self, unreachable, P2PI_UNREACHABLE);
-}
-
 static p2p_status
 do_task(p2pi_machine *self, const p2pi_task *task)
 {
@@ -374,8 +365,6 @@ do_task(p2pi_machine *self, const p2pi_task *task)
         listen_to_all(self, task);
     else if (task->kind == P2PI_TASK_NONE)
         close_round(self);
-    else if (task->kind == P2PI_TASK_PAIR)
-        p2pi_rounds_request(self, task->message.bytes, task->message.len);
     else if (task->kind == P2PI_TASK_GRADIENT) {
         self->run.point = task->x;
         self->run.draw = task->draw;
@@ -416,7 +405,7 @@ compute(p2pi_machine *self)
             self->gauges->node.encode += stopwatch(self) - begun;
         if (st == P2P_OK)
             st = do_task(self, &task);
-    } while (p2pi_ending_ok(self, st) && (task.kind == P2PI_TASK_SEND || task.kind == P2PI_TASK_PAIR));
+    } while (p2pi_ending_ok(self, st) && task.kind == P2PI_TASK_SEND);
     p2pi_work_clock_run(&self->work, task.kind == P2PI_TASK_GRADIENT || task.kind == P2PI_TASK_TIME, self->node.now);
 }
 
@@ -475,7 +464,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
         close_hop(self);
     if (self->run.activity == P2PI_COMPUTING) {
         compute(self);
-        if (self->setup.separate || self->mode->asynchronous)
+        if (self->setup.separate)
             return;
     }
     if (self->run.activity < P2PI_COMPUTING && self->node.phase == P2PI_RUNNING)

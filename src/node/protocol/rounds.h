@@ -10,8 +10,6 @@ void p2pi_rounds_start(p2pi_machine *self, int joining);
 p2pi_change p2pi_rounds_deliver(p2pi_machine *self, size_t i);
 /** Let the engine encode the long messages of the next hop directly into packets. */
 void p2pi_rounds_provide_buffers(p2pi_machine *self);
-/** In the pairwise mode: send a request to a random neighbour. */
-void p2pi_rounds_request(p2pi_machine *self, const uint8_t *bytes, size_t len);
 /** Returns 1 if the round waits for the state or the vectors of a neighbour. */
 int p2pi_rounds_waits(const p2pi_machine *self);
 

@@ -1,4 +1,4 @@
-/* The mode (mode.h) in which all nodes have common rounds. */
+/* The mode (mode.h) in which nodes send vectors to their neighbours. */
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/requests.h"
@@ -78,7 +78,7 @@ prepare(p2pi_machine *self)
         p2pi_ending_finish(self, P2P_END_LEFT);
         return 0;
     }
-    p2pi_outbox_vote(self->outbox, self->termination.end_count, self->termination.stop, 0);
+    p2pi_outbox_vote(self->outbox, self->termination.end_count, self->termination.stop);
     return !p2pi_changes_alone(self);
 }
 
@@ -90,12 +90,6 @@ complete(p2pi_machine *self)
 }
 
 /* ---- ticks */
-
-static double
-due(const p2pi_machine *self)
-{
-    return self->clock.due;
-}
 
 static int
 is_awaited(const p2pi_machine *self, size_t i)
@@ -229,37 +223,6 @@ tick(p2pi_machine *self)
         p2pi_changes_alone(self);
 }
 
-/* ---- the end */
-
-/* The votes travel with the vectors, and take effect between two rounds. */
-static void
-detect_end(p2pi_machine *self)
-{
-    (void)self;
-}
-
-static void
-follow_end(p2pi_machine *self, uint32_t round)
-{
-    p2pi_termination_merge_stop(&self->termination, round);
-}
-
-/* ---- progress */
-
-/* Nodes that wait for the same gradient have the same position. */
-static uint64_t
-position(const p2pi_machine *self)
-{
-    return ((uint64_t)self->node.round << 32) + 1 + (self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0) +
-           (self->run.activity == P2PI_LISTENING);
-}
-
-static uint64_t
-vectors_sent(const p2pi_machine *self)
-{
-    return (uint64_t)llround(p2pi_engine_counts(self->engine).vectors);
-}
-
 const p2pi_mode p2pi_synchronous_mode = {
     .handler = P2PI_SYNCHRONOUS_HANDLER,
     .advance_start = p2pi_starting_advance,
@@ -269,12 +232,7 @@ const p2pi_mode p2pi_synchronous_mode = {
     .prepare = prepare,
     .waits = p2pi_rounds_waits,
     .complete = complete,
-    .due = due,
     .tick = tick,
     .drop = drop,
     .restore = restore,
-    .detect_end = detect_end,
-    .follow_end = follow_end,
-    .position = position,
-    .vectors_sent = vectors_sent,
 };

@@ -118,5 +118,5 @@ p2pi_machine_tick(p2pi_machine *self, double now)
 double
 p2pi_machine_due(const p2pi_machine *self)
 {
-    return self->mode->due(self);
+    return self->clock.due;
 }

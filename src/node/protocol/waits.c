@@ -177,27 +177,6 @@ log_return(const p2pi_machine *self)
                   rest_of(node, node->values->return_timeout, node->graph.changed_at).s);
 }
 
-static int
-takes_part(const p2pi_machine *self, size_t i)
-{
-    return p2pi_takes_part(&self->node, i);
-}
-
-static int
-awaits_end(const p2pi_machine *self)
-{
-    return self->node.phase == P2PI_RUNNING && self->pairwise != NULL && p2pi_pairwise_finished(self->pairwise);
-}
-
-static void
-log_end(const p2pi_machine *self)
-{
-    char who[P2PI_WHY_ALL];
-
-    p2pi_node_log(&self->node, 2, "waiting for the last rounds of %s and their neighbours, as long as they respond",
-                  list_neighbours(self, takes_part, who));
-}
-
 /* ---- the share of the waits */
 
 void
@@ -241,7 +220,7 @@ static const struct {
     int per_round; /* 1: each round is another wait */
 } waits[P2PI_WAITS] = {
     { agrees, log_agreement, 0 }, { joins, log_joining, 0 },        { is_delayed, log_round, 1 },
-    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 }, { awaits_end, log_end, 0 },
+    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 },
 };
 
 /* Returns 1 if the line is due. */

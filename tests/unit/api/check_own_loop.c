@@ -47,7 +47,6 @@ further_need(const char *method)
     return NULL;
 }
 
-/* The result of pairwise depends on the timing, so it has a test of its own. */
 START_TEST(every_method_has_the_result_of_a_callback_problem)
 {
     const char *method = p2p_family_entry(P2P_FAMILY_METHOD, (size_t)_i)->name, *need = further_need(method);
@@ -62,7 +61,7 @@ START_TEST(every_method_has_the_result_of_a_callback_problem)
     if (need != NULL)
         ck_assert_msg(open_own(programs) != P2P_OK && strstr(p2p_last_error(), need) != NULL, "%s: %s", method,
                       p2p_last_error());
-    else if (strcmp(method, "pairwise") != 0) {
+    else {
         const p2p_status st = simulate_callbacks();
 
         if (st == P2P_ENOTSUP && strstr(p2p_last_error(), "--with-blas") != NULL)
@@ -185,7 +184,8 @@ refuse_absence(void *user, const p2p_report *r)
 
 START_TEST(a_pause_beyond_the_timeout_loses_no_neighbour)
 {
-    DESCRIBE("method", _i ? "pairwise" : "cold", "rounds", "30", "round-timeout", "1", "round-timeout-most", "1");
+    DESCRIBE("method", "cold", "patience", _i ? "auto" : "never", "rounds", "30", "round-timeout", "1",
+             "round-timeout-most", "1");
     ck_ok(simulate_callbacks());
     for (size_t i = 0; i < NODES; i++)
         programs[i].config.on_report = refuse_absence;
@@ -197,26 +197,6 @@ START_TEST(a_pause_beyond_the_timeout_loses_no_neighbour)
     }
     if (!_i)
         check_solutions("cold");
-}
-END_TEST
-
-/* Pairwise exchanges keep the sum of the iterates, so constant gradients move their mean by a known distance. */
-static void
-use_constant(program *self)
-{
-    for (size_t i = 0; i < DIM; i++)
-        self->g[i] = -(double)self->config.rank;
-}
-
-START_TEST(pairwise_uses_each_gradient_once)
-{
-    DESCRIBE("method", "pairwise:step=0.01", "compressor", "identity", "rounds", "200");
-    open_all(_i ? open_background : open_own);
-    train_all(use_constant);
-    for (size_t i = 0; i < NODES; i++) {
-        ck_assert_uint_eq(programs[i].gradients, 200);
-        ck_assert_double_eq_tol(programs[i].x[0], 2, 0.02);
-    }
 }
 END_TEST
 
@@ -449,8 +429,7 @@ own_loop_suite(void)
     tcase_add_checked_fixture(tc, NULL, close_programs);
     tcase_add_loop_test(tc, layers_are_reported_to_parts, 0, 6);
     tcase_add_test(tc, the_messages_of_many_parts_fit_into_the_queues);
-    tcase_add_loop_test(tc, a_pause_beyond_the_timeout_loses_no_neighbour, 0, 2);
-    tcase_add_loop_test(tc, pairwise_uses_each_gradient_once, 0, 2);
+    tcase_add_loop_test(tc, a_pause_beyond_the_timeout_loses_no_neighbour, 0, 1);
     tcase_add_test(tc, an_optimiser_of_the_program_updates_x_in_place);
     tcase_add_loop_test(tc, single_layers_give_the_same_result, 0, 13);
     tcase_add_test(tc, updates_in_place_and_gradients_do_not_mix);

@@ -161,10 +161,9 @@ END_TEST
 
 START_TEST(vectors_that_would_bypass_the_filter_are_refused)
 {
-    const p2p_filter filter = { sizeof filter, "noise", _i ? P2P_FILTER_SELF : 0, .change = replace };
+    const p2p_filter filter = { sizeof filter, "noise", 0, .change = replace };
 
-    ck_fails(start("ring", (p2pi_engine_config){ .method = _i ? "pairwise" : "sgd", .filter = &filter }), P2P_ENOTSUP,
-             "noise: method");
+    ck_fails(start("ring", (p2pi_engine_config){ .method = "sgd", .filter = &filter }), P2P_ENOTSUP, "noise: method");
 }
 END_TEST
 
@@ -270,7 +269,7 @@ filters_suite(void)
     tcase_add_test(tc, each_neighbour_has_its_own_reference_of_a_filtered_node);
     tcase_add_loop_test(tc, a_filtered_gradient_enters_the_mean, 0, 4);
     tcase_add_loop_test(tc, a_recorder_sees_each_vector_at_its_sender_and_at_its_receivers, 0, 2);
-    tcase_add_loop_test(tc, vectors_that_would_bypass_the_filter_are_refused, 0, 2);
+    tcase_add_test(tc, vectors_that_would_bypass_the_filter_are_refused);
     tcase_add_loop_test(tc, a_mistake_of_a_method_is_an_error, 0, MISTAKES);
     tcase_add_test(tc, a_neighbour_gets_the_true_vector_after_a_changed_one);
     tcase_add_loop_test(tc, a_filter_that_copies_changes_no_result, 0, 4);

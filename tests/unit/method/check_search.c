@@ -217,7 +217,6 @@ START_TEST(rules_follow_the_condition_number)
     ck_assert_double_eq_tol(option_after("nesterov", "step="), 1 / t.smoothness, 1e-12);
     ck_assert_double_eq(option_after("nesterov:up=sign", "beta="), 0.9);
     ck_assert_double_eq(option_after("fedcomgate", "tau="), ceil(1 / q));
-    ck_assert_double_eq_tol(option_after("pairwise", "decay="), q * q / 4, 1e-12);
     t.batch.size = 4;
     ck_assert_double_eq(option_after("nesterov", "beta="), 0.9);
     ck_assert_double_eq(option_after("fedcomgate", "tau="), 4);

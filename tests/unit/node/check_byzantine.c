@@ -524,7 +524,6 @@ START_TEST(impossible_attacks_are_refused)
     static const struct {
         const char *method, *byzantine, *message;
     } cases[] = {
-        { "method=pairwise", "zero@1", "does not send vectors to neighbours in common rounds" },
         { "method=allreduce", "zero@1", "does not send vectors to neighbours in common rounds" },
         { "method=dgd", "label-flip@1", "node 1 has no data with labels" },
         { "method=dgd", "zero", "expected ATTACK@NODES" },

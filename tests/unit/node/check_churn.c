@@ -243,19 +243,6 @@ START_TEST(newton_methods_are_exact_after_rejoins)
 }
 END_TEST
 
-/* A request or its reply is in transit while the connection is cut for less than a timeout. */
-START_TEST(a_lost_ask_is_not_waited_for)
-{
-    static const p2p_sim_links rough = { .latency = 0.001, .churn = 1, .churn_every = 0.3, .churn_for = 0.2 };
-    p2p_swarm *s = swarm_of(8, KEYS("method=pairwise", "compressor=identity", "seed=1", "topology=complete",
-                                    "rounds=3000", "round-timeout=0.05"));
-
-    ck_ok(simulate(s, &rough, &out));
-    expect_all(&out);
-    p2p_swarm_destroy(&s);
-}
-END_TEST
-
 START_TEST(lost_messages_are_made_up_for)
 {
     static const p2p_sim_links leaky = { .latency = 0.001, .loss = 0.0002 };
@@ -318,7 +305,6 @@ churn_suite(void)
     tcase_add_loop_test(tc, every_node_rejoins, 0, 5);
     tcase_add_loop_test(tc, a_worker_comes_back_to_the_same_model, 0, OVER_A_HUB);
     tcase_add_loop_test(tc, nodes_that_repeat_the_hub_agree_again, 0, OVER_A_HUB);
-    tcase_add_test(tc, a_lost_ask_is_not_waited_for);
     tcase_add_test(tc, lost_messages_are_made_up_for);
     tcase_add_test(tc, faults_need_time);
     tcase_add_test(tc, a_long_run_holds_no_more_than_a_short_one);

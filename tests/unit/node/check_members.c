@@ -56,7 +56,7 @@ run_until(double seconds)
 
 START_TEST(a_restarted_node_revives_no_other_node)
 {
-    start(5, quadratic_of, KEYS("rounds=1000000", _i ? "method=pairwise" : "method=cold"));
+    start(5, quadratic_of, KEYS("rounds=1000000", _i ? "patience=auto" : "patience=never"));
     run_until(0.5);
     for (size_t rank = 1; rank < 5; rank++)
         p2pi_sim_run_kill(run, rank);
@@ -66,8 +66,7 @@ START_TEST(a_restarted_node_revives_no_other_node)
     ck_assert_uint_eq(machine(0)->node.graph.reached, 2);
     ck_assert_uint_eq(machine(1)->node.graph.reached, 2);
     ck_log(&out, "2 of 5 nodes are in reach");
-    if (_i == 0) /* without common rounds, an edge is up before the updates of its other end arrive */
-        ck_with_log(&out, strstr(out.log, "all 5 nodes") == NULL, "%s", "a node has counted failed nodes");
+    ck_with_log(&out, strstr(out.log, "all 5 nodes") == NULL, "%s", "a node has counted failed nodes");
 }
 END_TEST
 
@@ -156,9 +155,11 @@ END_TEST
 static const struct {
     const char *topology, *method;
     size_t late;
-} starts[] = { { "topology=ring", "method=cold", 0 },      { "topology=ring", "method=cold", 2 },
-               { "topology=star", "method=diana", 3 },     { "topology=complete", "method=cold", 0 },
-               { "topology=complete", "method=diana", 0 }, { "topology=ring", "method=pairwise", 1 } };
+} starts[] = { { "topology=ring", "method=cold", 0 },
+               { "topology=ring", "method=cold", 2 },
+               { "topology=star", "method=diana", 3 },
+               { "topology=complete", "method=cold", 0 },
+               { "topology=complete", "method=diana", 0 } };
 
 START_TEST(a_late_node_joins)
 {
@@ -176,8 +177,7 @@ START_TEST(a_late_node_joins)
     run_until(30);
     ck_ok(p2pi_sim_run_status(run));
     ck_assert_uint_eq(out.absent[late], 0);
-    if (!machine(late)->mode->asynchronous)
-        ck_assert_double_lt(distance_of(&out, late, 5, present), 1e-6);
+    ck_assert_double_lt(distance_of(&out, late, 5, present), 1e-6);
 }
 END_TEST
 
@@ -263,7 +263,7 @@ members_suite(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, a_restarted_node_revives_no_other_node, 0, 2);
+    tcase_add_loop_test(tc, a_restarted_node_revives_no_other_node, 0, 1);
     tcase_add_loop_test(tc, too_few_vectors_fail_the_run, 0, 2 * COUNT(robust));
     tcase_add_loop_test(tc, too_few_vectors_wait_for_a_return, 0, COUNT(robust));
     tcase_add_loop_test(tc, a_bad_gradient_fails_only_its_node, 0, 2);

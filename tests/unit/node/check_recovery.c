@@ -135,21 +135,6 @@ START_TEST(the_others_continue_and_take_the_node_back)
 }
 END_TEST
 
-/* The step size has decreased by a factor of 100 when node 3 restarts. */
-START_TEST(a_restart_in_pairwise_keeps_the_small_steps)
-{
-    start(KEYS("method=pairwise", "topology=ring"));
-    run_rounds(700);
-    p2pi_sim_run_kill(run, 3);
-    ck_ok(p2pi_sim_run_revive(run, 3));
-    while (machine(3)->node.phase != P2PI_RUNNING && step())
-        continue;
-    run_rounds(20);
-    memcpy(out.x[3], p2pi_machine_solution(machine(3)).data, sizeof out.x[3]);
-    ck_assert_double_lt(distance_of(&out, 3, NODES, NULL), 0.03);
-}
-END_TEST
-
 /* ---- the protocol */
 
 /* Node 0 gets only two of the three models that it would like to have. */
@@ -298,7 +283,6 @@ recovery_suite(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);
     tcase_add_loop_test(tc, the_others_continue_and_take_the_node_back, 0, 2 * COUNT(methods));
-    tcase_add_test(tc, a_restart_in_pairwise_keeps_the_small_steps);
     tcase_add_test(tc, a_robust_node_joins_soon_without_failed_neighbours);
     tcase_add_test(tc, outdated_notices_keep_no_dropped_edge_alive);
     tcase_add_test(tc, lost_link_state_is_repeated);

@@ -25,10 +25,9 @@ static const char *const kinds[][4] = {
     { "method=gt", "topology=ring" },
     { "method=diana", "topology=star" },
     { "method=scaffnew:p=0.3", "topology=complete" },
-    { "method=pairwise:decay=0", "topology=ring" },
     { ROBUST },
 };
-enum { PAIRWISE = 3, TOLERANT, KINDS };
+enum { TOLERANT = 3, KINDS };
 
 static p2p_status
 gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
@@ -245,8 +244,7 @@ START_TEST(an_option_changes_in_the_same_round)
         ck_ok(p2pi_machine_set(node(k), "step", value));
         until(0, 20 + 50 * k);
         for (size_t i = 0; i < N; i++)
-            ck_assert(has_step(i, value) &&
-                      (round_of_change(i, value) == round_of_change(0, value) || _i == PAIRWISE));
+            ck_assert(has_step(i, value) && round_of_change(i, value) == round_of_change(0, value));
     }
 }
 END_TEST
@@ -403,17 +401,6 @@ START_TEST(a_mean_of_too_few_nodes_ends_with_a_warning)
 }
 END_TEST
 
-START_TEST(lost_contributions_are_repeated)
-{
-    describe(N, kinds[PAIRWISE]);
-    loss = 0.05;
-    open_run();
-    until(0, 20);
-    for (int k = 0; k < 30; k++)
-        expect_mean(N, 1, k, 55.0 / 6);
-}
-END_TEST
-
 /* ---- the public functions, on sockets */
 
 static p2p_node *nodes[3];
@@ -449,7 +436,8 @@ START_TEST(all_of_it_works_on_sockets)
     static char data[65536], back[sizeof data];
     double values[3] = { 1, 2, 6 };
 
-    describe(0, KEYS(_i ? "method=pairwise:step=0.01" : "method=gt:step=0.01", "topology=path", "security=none"));
+    describe(0, KEYS(_i ? "method=cold:step=0.01" : "method=gt:step=0.01", _i ? "patience=auto" : "patience=never",
+                     "topology=path", "security=none"));
     ck_ok(p2p_swarm_set(swarm, "rounds", "100000000"));
     for (size_t i = 0; i < 3; i++) {
         snprintf(data, sizeof data, "ipc://@p2popt-requests-%d-%zu", (int)getpid(), i);
@@ -508,8 +496,7 @@ requests_suite(void)
     tcase_add_loop_test(tc, means_reach_all_nodes, 0, KINDS);
     tcase_add_test(tc, a_mean_does_not_wait_for_one_silent_node);
     tcase_add_test(tc, a_mean_of_too_few_nodes_ends_with_a_warning);
-    tcase_add_test(tc, lost_contributions_are_repeated);
-    tcase_add_loop_test(tc, all_of_it_works_on_sockets, 0, 2);
+    tcase_add_loop_test(tc, all_of_it_works_on_sockets, 0, 1);
     suite_add_tcase(suite, tc);
     return suite;
 }

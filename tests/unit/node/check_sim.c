@@ -83,81 +83,13 @@ START_TEST(identity_compresses_nothing_or_is_refused)
 }
 END_TEST
 
-/* Real messages on virtual time: only the seed decides the pairs. */
-START_TEST(asynchronous_runs_repeat)
-{
-    static const p2p_sim_links links = { .latency = 0.01, .compute = 0.004 };
-    p2p_swarm *s =
-        swarm_of(8, KEYS("topology=exponential", "method=pairwise:decay=0.5", "compressor=identity", "rounds=500"));
-    static outcome again;
-
-    ck_ok(simulate(s, &links, &out));
-    expect_all(8, P2P_END_ROUNDS, 0.3);
-    ck_assert_uint_eq(out.round[0], 500);
-    ck_ok(simulate(s, &links, &again));
-    ck_assert_mem_eq(out.x, again.x, sizeof out.x);
-    p2p_swarm_destroy(&s);
-}
-END_TEST
-
-/* After the last round they go on until neighbours agree, whatever their own steps have left between them. */
-START_TEST(asynchronous_runs_end_in_agreement)
-{
-    static const p2p_sim_links links = { .latency = 0.01, .compute = 0.004 };
-    p2p_swarm *s =
-        swarm_of(8, KEYS("topology=complete", "method=pairwise:step=0.3", "compressor=identity", "rounds=40"));
-
-    ck_ok(simulate(s, &links, &out));
-    ck_with_log(&out, spread_of(&out, 8) < 0.03, "the nodes are %g apart", spread_of(&out, 8));
-    p2p_swarm_destroy(&s);
-}
-END_TEST
-
 START_TEST(every_kind_has_rules)
 {
     for (int kind = 1; kind < P2PI_KIND_END; kind++) {
         const p2pi_kind_rules *rules = &p2pi_message_kinds[kind];
 
-        ck_assert_msg(rules->phases != 0 && rules->take[0] != NULL && rules->take[1] != NULL, "%s",
-                      p2pi_kind_name(kind));
+        ck_assert_msg(rules->phases != 0 && rules->take[0] != NULL, "%s", p2pi_kind_name(kind));
     }
-}
-END_TEST
-
-/* A vector that no round expects, from a neighbour: it counts against it, and nothing else happens. */
-START_TEST(a_pair_request_in_common_rounds_is_invalid)
-{
-    p2p_swarm *s = swarm_of(4, KEYS("topology=ring", "method=gt", "compressor=identity", "rounds=300"));
-    p2p_node_config config = config_of(s, &out);
-    p2pi_sim_run *run;
-    p2pi_machine *m;
-
-    ck_ok(p2pi_sim_run_new(&run, &config, &ideal, quadratic_of, NULL));
-    m = p2pi_sim_run_machine(run, 0);
-    while (p2pi_machine_look(m).round < 20)
-        ck_assert_int_eq(p2pi_sim_run_step(run), 1);
-    for (p2pi_kind kind = P2PI_PAIR_REQUEST; kind <= P2PI_PAIR_REPLY; kind++) {
-        p2pi_header h = { .kind = kind,
-                          .type = P2P_F64,
-                          .fingerprint = m->node.fingerprint,
-                          .sender = m->node.near.peers[0],
-                          .session = m->node.sessions[0].number,
-                          .dim = m->node.dim,
-                          .payload = 1 + 8 * m->node.dim };
-        p2pi_packet *packet = m->node.link->vt->packet(m->node.link, P2PI_HEADER_BYTES + h.payload);
-        p2pi_link_client client = p2pi_machine_client(m);
-
-        memset(packet->bytes, 0, packet->len);
-        p2pi_header_write(&h, packet->bytes);
-        client.arrived(client.user, h.sender, packet);
-    }
-    ck_log(&out, "pair-request in a swarm that has common rounds");
-    while (p2pi_sim_run_step(run))
-        ;
-    ck_ok(p2pi_sim_run_status(run));
-    ck_assert_uint_eq(out.ended, 4);
-    p2pi_sim_run_destroy(&run);
-    p2p_swarm_destroy(&s);
 }
 END_TEST
 
@@ -933,10 +865,7 @@ sim_suite(void)
     tcase_set_timeout(runs, 60);
     tcase_add_loop_test(runs, swarms_reach_the_optimum, 0, 8);
     tcase_add_test(runs, identity_compresses_nothing_or_is_refused);
-    tcase_add_test(runs, asynchronous_runs_repeat);
-    tcase_add_test(runs, asynchronous_runs_end_in_agreement);
     tcase_add_test(runs, every_kind_has_rules);
-    tcase_add_test(runs, a_pair_request_in_common_rounds_is_invalid);
     tcase_add_test(runs, another_protocol_is_refused_by_name);
     tcase_add_test(runs, another_window_budget_is_refused_by_name);
     tcase_add_test(runs, all_end_together_by_tolerance);
