@@ -98,6 +98,7 @@ once = \
 	%D%/swarm/init_folder.sh \
 	%D%/swarm/site_faults.sh \
 	%D%/swarm/addresses.sh \
+	%D%/swarm/connections.sh \
 	%D%/swarm/outbound.sh \
 	%D%/swarm/outbound_sites.sh \
 	%D%/swarm/tickets.sh \
@@ -146,7 +147,7 @@ check-valgrind:
 
 # Not called tests/man: make would build that from man.sh, by its built-in rule, and distribute it.
 EXTRA_DIST += %D%/page-checks
-EXTRA_DIST += %D%/libzmq_host.c
+EXTRA_DIST += %D%/libzmq_host.c %D%/swarm/connections
 
 EXTRA_DIST += %D%/pytest_tap.py %D%/random_runs.py %D%/in_terminal.py
 EXTRA_DIST += %D%/browser/conftest.py %D%/browser/overlaps.js %D%/browser/test_page.py %D%/browser/test_server.py

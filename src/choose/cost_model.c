@@ -1,12 +1,14 @@
 #include "choose/cost_model.h"
 
+#include "transport/traffic.h"
+#include "wire/short_header.h"
+
 #include <math.h>
 #include <p2popt/compressor.h>
 
 enum {
-    MESSAGE_OVERHEAD = 120, /* bytes of the headers of p2popt, ZeroMQ and TCP */
-    ENTRY_OPERATIONS = 10,  /* to encode or decode an entry, and to mix it */
-    SAMPLE_ENTRIES = 65536  /* a longer vector has the same bytes for each entry */
+    ENTRY_OPERATIONS = 10, /* to encode or decode an entry, and to mix it */
+    SAMPLE_ENTRIES = 65536 /* a longer vector has the same bytes for each entry */
 };
 
 static const double operations_per_second = 1e9;
@@ -198,6 +200,25 @@ terms_of(const p2pi_situation *is, const p2pi_plan *plan)
                     .lossy = plan->compresses };
 }
 
+/* Returns the length of a vector message with its header. */
+static size_t
+message_length(double payload)
+{
+    return (size_t)ceil(payload) + (payload <= P2PI_SHORT_PAYLOAD_MAX ? P2PI_SHORT_HEADER_USUAL : P2PI_HEADER_BYTES);
+}
+
+static double
+stream_bytes(const p2pi_situation *is, double payload)
+{
+    return (double)p2pi_stream_bytes(message_length(payload), is->is_encrypted);
+}
+
+static double
+line_bytes(const p2pi_situation *is, double payload)
+{
+    return (double)p2pi_line_bytes(message_length(payload), is->is_encrypted);
+}
+
 /* A node sends these bytes to each neighbour. Its connections share the line. */
 static double
 transfer_seconds(const p2p_sim_links *links, double degree, double bytes)
@@ -212,8 +233,9 @@ p2pi_cost_of(const p2pi_situation *is, const p2pi_plan *plan)
     const terms t = terms_of(is, plan);
     const work w = laws[plan->law](&t);
     const double degree = (double)plan->graph.degree_max, latency = degree > 0 ? links->latency : 0;
-    const double message = w.entries * entry_bytes(is, plan->compressor, w.entries) + MESSAGE_OVERHEAD;
-    const double vectors = w.vectors * (is->dim * is->entry + MESSAGE_OVERHEAD);
+    const double payload = w.entries * entry_bytes(is, plan->compressor, w.entries), dense = is->dim * is->entry;
+    const double sent = w.messages * stream_bytes(is, payload) + w.vectors * stream_bytes(is, dense);
+    const double message = line_bytes(is, payload), vectors = w.vectors * line_bytes(is, dense);
     const double bytes = w.messages * message + vectors;
     const double operations = w.operations + ENTRY_OPERATIONS * (degree + 1) * w.messages * w.entries;
     const double computing =
@@ -222,11 +244,10 @@ p2pi_cost_of(const p2pi_situation *is, const p2pi_plan *plan)
 
     return (p2pi_cost){
         .rounds = ceil(w.rounds),
-        .bytes = ceil(w.rounds) * degree * bytes,
+        .bytes = ceil(w.rounds) * degree * sent,
         .seconds = ceil(w.rounds) * ((is->every > 0 ? is->every : computing) + w.hops * latency +
                                      transfer_seconds(links, degree, bytes)),
         .hop = before + transfer_seconds(links, degree, message),
-        .dense_hop =
-            before + transfer_seconds(links, degree, fmax(message, w.entries * is->entry + MESSAGE_OVERHEAD)),
+        .dense_hop = before + transfer_seconds(links, degree, fmax(message, line_bytes(is, w.entries * is->entry))),
     };
 }

@@ -293,6 +293,7 @@ p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choic
     else if ((st = add_problem_of_keys(out, swarm)) != P2P_OK)
         return st;
     out->flags |= out->choice.one_vector ? P2PI_IF_PROFILE : 0;
+    out->is_encrypted = swarm->values.security == P2PI_SECURITY_CURVE;
     add_keys(out, swarm);
     add_links(out);
     return add_graph(out, swarm);

@@ -47,10 +47,11 @@ enum { P2PI_NETWORK_BATCH = 16 /* rows, unless the batch is given */ };
 typedef struct {
     p2p_choice choice; /* of the caller, with all members of this version */
     unsigned flags;
-    double dim, samples;        /* samples: of one gradient */
-    double condition;           /* L / mu */
-    double every;               /* seconds of the local steps of a round; 0: their number is fixed */
-    double entry;               /* bytes of an uncompressed entry */
+    double dim, samples; /* samples: of one gradient */
+    double condition;    /* L / mu */
+    double every;        /* seconds of the local steps of a round; 0: their number is fixed */
+    double entry;        /* bytes of an uncompressed entry */
+    int is_encrypted;
     p2p_sim_links links;        /* bandwidth and line are INFINITY if they have no limit */
     p2p_topology_figures graph; /* if the topology is given, or follows from the key tolerate */
     const char *compressor;     /* NULL: it is not given */

@@ -254,7 +254,7 @@ p2pi_site_record_announce(p2pi_site_record *self, size_t receiver, const uint8_t
 }
 
 void
-p2pi_site_record_count(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len)
+p2pi_site_record_count(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len, size_t sent)
 {
     message_tally *t;
 
@@ -264,7 +264,7 @@ p2pi_site_record_count(p2pi_site_record *self, size_t receiver, const uint8_t *m
     t->last = time(NULL);
     if (t->count++ == 0)
         t->first = t->last;
-    t->bytes += len;
+    t->bytes += sent;
 }
 
 void

@@ -47,8 +47,8 @@ p2p_status p2pi_site_record_open(p2pi_site_record **out, const char *path, const
  * @return 0 if that line cannot be written. The message must then not be sent.
  */
 int p2pi_site_record_announce(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len);
-/** Call this after the link has taken the message. */
-void p2pi_site_record_count(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len);
+/** Call this after the link has taken the message. sent: its bytes on the network. */
+void p2pi_site_record_count(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len, size_t sent);
 
 /** Append the totals of the messages since the last call. self may be NULL. */
 void p2pi_site_record_sum_up(p2pi_site_record *self);

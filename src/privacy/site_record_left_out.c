@@ -40,9 +40,9 @@ p2pi_site_record_announce(p2pi_site_record *self, size_t receiver, const uint8_t
 }
 
 void
-p2pi_site_record_count(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len)
+p2pi_site_record_count(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len, size_t sent)
 {
-    (void)self, (void)receiver, (void)message, (void)len;
+    (void)self, (void)receiver, (void)message, (void)len, (void)sent;
 }
 
 void

@@ -3,6 +3,7 @@ libcore_la_SOURCES += \
 	%D%/host_name.c %D%/host_name.h \
 	%D%/listener.c %D%/listener.h \
 	%D%/pair_secret.c %D%/pair_secret.h \
+	%D%/traffic.c %D%/traffic.h \
 	%D%/transport.c %D%/transport.h \
 	%D%/dial/address.c %D%/dial/address.h \
 	%D%/dial/dial.c %D%/dial/dial.h \

@@ -31,7 +31,7 @@ typedef enum {
     P2PI_LINK_REPLACED      /* a new key of the neighbour replaces its last one */
 } p2pi_link_event;
 
-/** Callbacks of a link. It calls them only from its own functions, on the same thread. */
+/** The client of a link. The link calls these functions only from its own functions, on the same thread. */
 typedef struct {
     void *user;
     /** sender: number of the node whose key came with the packet. The packet now belongs to the callee. */
@@ -43,6 +43,7 @@ typedef struct {
     void (*admitted)(void *user);
     /** The proxy or the relay on the way to a neighbour has begun to fail. The link tries again. */
     void (*hindered)(void *user, size_t neighbour, const char *why);
+    int is_encrypted; /* the simulator charges the bytes of CURVE */
 } p2pi_link_client;
 
 typedef struct p2pi_link p2pi_link;

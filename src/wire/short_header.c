@@ -3,7 +3,6 @@
 #include "base/cursor.h"
 
 enum { AT_SEQUENCE = 1, AT_ROUND = 2, AT_HASH = 3, FIXED = 5, OPTIONAL = 4 };
-enum { PAYLOAD_MAX = 4096 }; /* a longer vector gains little, and is sent without a copy */
 enum { ROUNDS_APART = 64 };
 
 static uint16_t
@@ -22,8 +21,8 @@ hash_of(const p2pi_header *h)
 int
 p2pi_short_header_fits(const p2pi_header *h, uint32_t previous)
 {
-    return h->payload <= PAYLOAD_MAX && h->end_count == 0 && h->stop == P2PI_NEVER && h->round >= previous &&
-           h->round - previous <= ROUNDS_APART;
+    return h->payload <= P2PI_SHORT_PAYLOAD_MAX && h->end_count == 0 && h->stop == P2PI_NEVER &&
+           h->round >= previous && h->round - previous <= ROUNDS_APART;
 }
 
 static uint8_t *
@@ -80,7 +79,7 @@ p2pi_short_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
     out->number = bytes[0] & 4 ? (uint16_t)read_varint(&r, UINT16_MAX) : 0;
     out->flags = bytes[0] & 8 ? read_varint(&r, P2PI_FLAG_STOP | P2PI_FLAG_ZSTD) : 0;
     out->payload = p2pi_reader_left(&r);
-    if (r.failed || out->payload > PAYLOAD_MAX)
+    if (r.failed || out->payload > P2PI_SHORT_PAYLOAD_MAX)
         return p2p_fail(P2P_EPROTO, "message of %zu bytes with an invalid short header", len);
     return P2P_OK;
 }

@@ -15,7 +15,8 @@
 
 #include "wire/header.h"
 
-enum { P2PI_SHORT_HEADER_MAX = 18 };
+enum { P2PI_SHORT_HEADER_USUAL = 6, P2PI_SHORT_HEADER_MAX = 18 };
+enum { P2PI_SHORT_PAYLOAD_MAX = 4096 }; /* a longer vector gains little, and is sent without a copy */
 
 /** Returns 1 if a DATA message can have a short header. previous: round of the vector before it. */
 int p2pi_short_header_fits(const p2pi_header *header, uint32_t previous);

@@ -51,7 +51,7 @@ first() {
 }
 shared() { below "$(first bandwidth=3000)" "$(first line=1e4)" && below "$(first line=1e4)" "$(first bandwidth=2200)"; }
 check "four connections share the line of a node" shared
-headers() { set -- --nodes 2 --problem quadratic:dim=2 && below "$(first bandwidth=4000 "$@")" "$(first line=1e4 "$@")"; }
+headers() { set -- --nodes 2 --problem quadratic:dim=2 && below "$(first latency=0.01 "$@")" "$(first line=1e4 "$@")"; }
 check "short messages fill a line with their headers" headers
 slow() { below "$(first compute=0.09)" "$(first compute=0.01,slow=10)" && below 0 "$(first cpu=1)"; }
 check "a slow node and the CPU time count" slow

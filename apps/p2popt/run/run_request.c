@@ -145,16 +145,6 @@ take_option(run_request *self, p2p_swarm *swarm, int opt)
     return 1;
 }
 
-/* Threads and simulated nodes have no connections that could be encrypted. */
-static void
-check_security(const run_request *self, const p2p_swarm *swarm)
-{
-    if (swarm_arguments_given("security") && !run_has_processes(self))
-        exit(command_usage_error(self->command,
-                                 "security=%s does nothing with transport=%s: expected --transport tcp or ipc",
-                                 p2p_swarm_get(swarm, "security"), self->transport));
-}
-
 static void
 protect_results(const run_request *self)
 {
@@ -181,7 +171,6 @@ run_request_read(run_request *self, const command *cmd, p2p_swarm *swarm, web_pa
             swarm_arguments_take(cmd, swarm, opt, optarg);
     saving_check(cmd, &self->saving);
     swarm_arguments_check(cmd, swarm);
-    check_security(self, swarm);
     self->spare = !swarm_arguments_given("report-every") && self->profile == NULL;
     /* A node waits while its report is read, which would distort the times of a profile. */
     if (!swarm_arguments_given("report-every") && self->profile != NULL)

@@ -149,6 +149,13 @@ p2pi_is_silenced(const p2pi_node_state *node, p2pi_kind kind)
     return (node->silenced >> kind & 1) != 0;
 }
 
+/** The description decides, so that all transports count the same bytes. */
+static inline int
+p2pi_is_encrypted(const p2pi_node_state *node)
+{
+    return node->values->security == P2PI_SECURITY_CURVE;
+}
+
 /** Returns 1 if the neighbour takes part in the current round. */
 static inline int
 p2pi_takes_part(const p2pi_node_state *node, size_t i)

@@ -1,6 +1,7 @@
 #include "node/core/outbox.h"
 
 #include "node/core/zstd_payload.h"
+#include "transport/traffic.h"
 #include "wire/short_header.h"
 
 #include <stdio.h>
@@ -25,6 +26,7 @@ struct p2pi_outbox {
     size_t buffer_count;
     struct {
         int unreachable;
+        int is_connected; /* the link has accepted the last packet */
         uint64_t bytes;
     } of[];
 };
@@ -52,9 +54,9 @@ p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record)
 }
 
 static int
-record_packet(p2pi_outbox *self, size_t receiver, const p2pi_packet *packet, int is_sent)
+record_packet(p2pi_outbox *self, size_t receiver, const p2pi_packet *packet, size_t sent)
 {
-    return self->note == NULL || self->note(self->record, receiver, packet, is_sent);
+    return self->note == NULL || self->note(self->record, receiver, packet, sent);
 }
 
 void
@@ -131,13 +133,18 @@ int
 p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet)
 {
     const uint32_t receiver = self->node->near.peers[i];
+    const int is_encrypted = p2pi_is_encrypted(self->node);
+    size_t bytes = self->of[i].is_connected ? 0 : p2pi_connection_bytes(is_encrypted);
 
-    if (packet == NULL || !record_packet(self, receiver, packet, 0) ||
-        !self->node->link->vt->send(self->node->link, i, packet))
+    if (packet == NULL || !record_packet(self, receiver, packet, 0))
         return 0;
-    record_packet(self, receiver, packet, 1);
-    self->totals.bytes += packet->len;
-    self->of[i].bytes += packet->len;
+    self->of[i].is_connected = self->node->link->vt->send(self->node->link, i, packet);
+    if (!self->of[i].is_connected)
+        return 0;
+    bytes += p2pi_stream_bytes(packet->len, is_encrypted);
+    record_packet(self, receiver, packet, bytes);
+    self->totals.bytes += bytes;
+    self->of[i].bytes += bytes;
     return 1;
 }
 
@@ -176,7 +183,7 @@ p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t
 
     if (packet != NULL && record_packet(self, P2PI_NOBODY, packet, 0)) {
         self->node->link->vt->reply(self->node->link, packet);
-        record_packet(self, P2PI_NOBODY, packet, 1);
+        record_packet(self, P2PI_NOBODY, packet, p2pi_stream_bytes(packet->len, p2pi_is_encrypted(self->node)));
     }
     p2pi_packet_release(self->node, &packet);
 }

@@ -13,9 +13,9 @@ void p2pi_outbox_free(p2pi_outbox *self);
 
 /**
  * Is called before and after a packet is sent. If the first call returns 0, the packet is not sent.
- * receiver: a rank, or P2PI_NOBODY for a reply.
+ * receiver: a rank, or P2PI_NOBODY for a reply. sent: its bytes on the network; 0 in the first call.
  */
-typedef int p2pi_record_fn(void *record, size_t receiver, const p2pi_packet *packet, int is_sent);
+typedef int p2pi_record_fn(void *record, size_t receiver, const p2pi_packet *packet, size_t sent);
 /** List all further messages in a record, which is borrowed. */
 void p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record);
 /** Send no short headers, because the link reads and changes the messages. */
@@ -60,7 +60,7 @@ void p2pi_outbox_count_state(p2pi_outbox *self);
 
 typedef struct {
     uint64_t sequence; /* of the next vector */
-    uint64_t bytes;    /* headers included */
+    uint64_t bytes;    /* in the TCP streams */
     uint64_t saved;    /* bytes that packing has saved */
 } p2pi_output;
 

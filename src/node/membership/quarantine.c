@@ -1,5 +1,7 @@
 #include "node/membership/quarantine.h"
 
+#include "transport/traffic.h"
+
 #include <math.h>
 #include <p2popt/unstable/topology_details.h>
 #include <p2popt/unstable/units.h>
@@ -59,8 +61,12 @@ p2pi_quarantine_new(const p2pi_node_state *node)
 /* ---- traffic */
 
 void
-p2pi_quarantine_count_bytes(p2pi_quarantine *self, size_t i, size_t bytes)
+p2pi_quarantine_count_bytes(p2pi_quarantine *self, size_t i, size_t len)
 {
+    const int is_encrypted = p2pi_is_encrypted(self->node),
+              is_first = i != P2PI_NOBODY && self->of[i].intake.bytes == 0;
+    const size_t bytes = p2pi_stream_bytes(len, is_encrypted) + (is_first ? p2pi_connection_bytes(is_encrypted) : 0);
+
     self->total.bytes += bytes;
     if (i != P2PI_NOBODY)
         self->of[i].intake.bytes += bytes;

@@ -25,7 +25,7 @@ typedef struct {
 } p2pi_intake;
 
 /** Count the bytes of a packet. i may be P2PI_NOBODY. */
-void p2pi_quarantine_count_bytes(p2pi_quarantine *self, size_t i, size_t bytes);
+void p2pi_quarantine_count_bytes(p2pi_quarantine *self, size_t i, size_t len);
 /** Bytes and invalid messages received from a neighbour. P2PI_NOBODY: from all senders. */
 p2pi_intake p2pi_quarantine_intake(const p2pi_quarantine *self, size_t i);
 

@@ -188,5 +188,5 @@ hindered(void *user, size_t i, const char *why)
 p2pi_link_client
 p2pi_machine_client(p2pi_machine *self)
 {
-    return (p2pi_link_client){ self, arrived, changed, noticed, admitted, hindered };
+    return (p2pi_link_client){ self, arrived, changed, noticed, admitted, hindered, p2pi_is_encrypted(&self->node) };
 }

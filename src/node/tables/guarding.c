@@ -32,11 +32,11 @@ p2pi_guarding_problem(const p2pi_tables *self, const p2p_problem *problem)
 }
 
 static int
-note_packet(void *record, size_t receiver, const p2pi_packet *packet, int is_sent)
+note_packet(void *record, size_t receiver, const p2pi_packet *packet, size_t sent)
 {
-    if (!is_sent)
+    if (sent == 0)
         return p2pi_site_record_announce(record, receiver, packet->bytes, packet->len);
-    p2pi_site_record_count(record, receiver, packet->bytes, packet->len);
+    p2pi_site_record_count(record, receiver, packet->bytes, packet->len, sent);
     return 1;
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/fail.h"
 #include "base/grow.h"
+#include "transport/traffic.h"
 
 #include <math.h>
 #include <p2popt/random.h>
@@ -156,9 +157,6 @@ make_packet(p2pi_link *link, size_t len)
     return &packet->base;
 }
 
-/* Bytes that ZeroMQ, CURVE, TCP/IP and acknowledgements add to a short message, as measured on Linux. */
-enum { LINE_OVERHEAD = 115 };
-
 /* A queue transmits one packet after the other. Returns the end of the transmission. */
 static double
 transmit(double *free_at, double start, size_t len, double rate)
@@ -172,10 +170,10 @@ arrival(sim_link *from, size_t neighbour, size_t len)
 {
     p2pi_sim *self = from->network;
     const double start = p2pi_processor_time(&from->processor, self->now);
-    const double carried = transmit(&from->free_at[neighbour], start, len, self->links.bandwidth);
-    const double sent = transmit(&from->out_free_at, start, len + LINE_OVERHEAD, self->links.line);
-    const double received =
-        transmit(&self->link[from->peers[neighbour]].in_free_at, start, len + LINE_OVERHEAD, self->links.line);
+    const size_t bytes = p2pi_line_bytes(len, from->client.is_encrypted);
+    const double carried = transmit(&from->free_at[neighbour], start, bytes, self->links.bandwidth);
+    const double sent = transmit(&from->out_free_at, start, bytes, self->links.line);
+    const double received = transmit(&self->link[from->peers[neighbour]].in_free_at, start, bytes, self->links.line);
 
     return fmax(carried, fmax(sent, received)) + self->links.latency;
 }

@@ -2,6 +2,7 @@
 #ifndef P2PI_ZMQ_PACKET_H
 #define P2PI_ZMQ_PACKET_H
 
+#include "transport/traffic.h"
 #include "transport/transport.h"
 #include "transport/zmq/zmq_memory.h"
 
@@ -17,17 +18,7 @@ typedef struct {
     p2pi_zmq_memory memory;
 } p2pi_zmq_spares;
 
-/*
- * A message above these bytes travels in several frames, which the receiver copies into one packet. The first frame has
- * the length of the message in 8 bytes, little-endian, and the others have its pieces.
- */
-enum {
-    /* A chunk fits into one frame. For much longer frames, malloc would take new pages each time. */
-    P2PI_PLAIN_FRAME_BYTES = (1 << 22) + (1 << 12),
-    /* ZeroMQ has one limit for all frames of a socket, so a stranger can fill a frame of this size in its handshake. */
-    P2PI_CURVE_FRAME_BYTES = 1 << 18,
-    P2PI_CURVE_FRAME_LIMIT = P2PI_CURVE_FRAME_BYTES + 64 /* after the encryption */
-};
+enum { P2PI_CURVE_FRAME_LIMIT = P2PI_CURVE_FRAME_BYTES + 64 /* after the encryption */ };
 
 /** Make a packet of len bytes. Returns NULL without memory. */
 p2pi_zmq_packet *p2pi_zmq_packet_new(p2pi_zmq_spares *spares, size_t len);

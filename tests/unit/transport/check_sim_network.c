@@ -53,7 +53,7 @@ changed(void *user, size_t neighbour, p2pi_link_event event)
 static void
 join(uint32_t node)
 {
-    p2pi_link_client client = { &listeners[node], arrived, changed, NULL, NULL, NULL };
+    p2pi_link_client client = { &listeners[node], arrived, changed, NULL, NULL, NULL, 1 };
 
     listeners[node].node = node;
     link_of[node] = p2pi_sim_join(sim, node, 2, peers[node], &client);
@@ -132,9 +132,9 @@ END_TEST
 
 START_TEST(latency_and_bandwidth_add_up)
 {
-    begin(1, 10);
-    send(0, 'a', 20, 1, 1);
-    send(0, 'b', 10, 1, 0);
+    begin(1, 1000);
+    send(0, 'a', 2000 - 42 - 2 * 78, 1, 1); /* framing and encryption, and two packets */
+    send(0, 'b', 1000 - 42 - 78, 1, 0);
     run();
     ck_assert_str_eq(trace, "3: 1 got a of 0; 3: 2 got a of 0; 4: 1 got b of 0; ");
     end();

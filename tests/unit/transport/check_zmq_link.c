@@ -135,7 +135,7 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .members = members,
         .message_bound = bound,
         .linger = linger,
-        .client = { p, arrived, changed, noticed, admitted, NULL },
+        .client = { p, arrived, changed, noticed, admitted, NULL, secure },
     };
 
     snprintf(peer.endpoint, sizeof peer.endpoint, "%s", other->endpoint);
