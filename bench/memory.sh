@@ -23,7 +23,7 @@ done <<EOF
 6 6 complete sgd topk:k=1% auto
 8 4 ring choco topk:k=1% auto
 8 4 ring choco topk:k=1% bf16
-8 6 complete choco sign auto
-8 4 ring cold qinf:bits=4 auto
-8 6 complete cold qinf:bits=4 auto
+8 6 complete choco sign sum
+8 4 ring cold qinf:bits=4 sum
+8 6 complete cold qinf:bits=4 sum
 EOF

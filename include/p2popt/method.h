@@ -36,7 +36,7 @@ typedef struct p2p_collective p2p_collective;
 
 /**
  * One dual vector d_ij for each edge of this node. At the other end of the edge it is d_ji = -d_ij. If an edge fails,
- * its vector becomes 0.
+ * both ends hold their vectors for a while, and then set them to 0 (p2popt-gossip(7)).
  */
 typedef struct p2p_duals p2p_duals;
 
@@ -470,6 +470,11 @@ P2P_API void p2p_rescale(p2p_context *m, p2p_collective *c, double factor);
 P2P_API p2p_view p2p_duals_sum(const p2p_context *m, const p2p_duals *duals);
 /** d_ij = a d_ij + b e_ij on every edge, with e_ij from others. others may be NULL. */
 P2P_API void p2p_duals_blend(p2p_context *m, p2p_duals *duals, double a, const p2p_duals *others, double b);
+/**
+ * Guess the d_ij that a node lacks after a restart without checkpoint, so that d_i = a g. At all other nodes, do
+ * nothing. Call this in each round with the value that d_i has at a fixed point. The restart then disturbs less.
+ */
+P2P_API void p2p_duals_guess(p2p_context *m, p2p_duals *duals, double a, p2p_view g);
 
 /* ---- for all functions of a stage */
 

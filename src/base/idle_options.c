@@ -49,6 +49,9 @@ static const rule rules[] = {
     { "b", "tau", "auto", "clipped-gossip" },
     { "churn-every", "churn", NULL, "sim" },
     { "churn-for", "churn", NULL, "sim" },
+    { "cut-for", "cut", NULL, "sim" },
+    { "cut-every", "cut-for", NULL, "sim" },
+    { "one-way", "cut", NULL, "sim" },
     { "batch-shuffle", "batch", NULL, "swarm" },
 };
 

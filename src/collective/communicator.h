@@ -25,7 +25,8 @@ typedef struct {
     const p2p_filter *filter;   /* NULL: none */
     uint32_t part;              /* number of the part of the vectors */
     p2pi_storage storage;
-    int patient; /* a hop may close without late neighbours */
+    int patient;        /* a hop may close without late neighbours */
+    size_t whole_bytes; /* of the iterate with all its parts */
     p2pi_share share;
 
     p2pi_group group;

@@ -15,8 +15,16 @@ typedef enum { P2PI_ANY_GRAPH, P2PI_STAR, P2PI_COMPLETE, P2PI_RING } p2pi_graph_
 /** Edges that carry the vectors of a hop. The other edges carry empty messages. */
 typedef enum { P2PI_TO_ALL, P2PI_TO_ROOT, P2PI_FROM_ROOT, P2PI_TO_NEXT, P2PI_TO_PREVIOUS } p2pi_direction;
 
+/** The dual vectors of an edge that is down (held_duals.h). */
+typedef struct {
+    uint32_t version; /* the end with the higher one has the better vectors */
+    uint32_t until;   /* round of the release; 0: not yet chosen */
+    uint8_t unknown;  /* this node has joined without them */
+} p2pi_hold;
+
 typedef struct {
     uint32_t node;
+    p2pi_hold hold;
     uint8_t alive;   /* the edge has not failed */
     uint8_t heard;   /* the member has sent in this hop, and all of its messages have arrived */
     uint8_t refused; /* a vector of this hop was found to be invalid while it was used */

@@ -6,6 +6,7 @@ libcore_la_SOURCES += \
 	%D%/encoding.c %D%/encoding.h \
 	%D%/filtering.c %D%/filtering.h \
 	%D%/group.c %D%/group.h \
+	%D%/held_duals.c %D%/held_duals.h \
 	%D%/hop.c %D%/hop.h \
 	%D%/layered_hop.c %D%/layered_hop.h \
 	%D%/named_state.c %D%/named_state.h \

@@ -17,7 +17,7 @@ typedef enum {
     P2PI_STATE_COMMON,     /* equal at all nodes */
     P2PI_STATE_REFERENCES, /* the reference of this node, then one for each neighbour */
     P2PI_STATE_CONSTANTS,  /* a constant vector of each neighbour, then that of this node */
-    P2PI_STATE_DUALS,      /* one dual vector for each neighbour, then their sum */
+    P2PI_STATE_DUALS,      /* one dual vector for each neighbour, then their sum unless they have 16 bits */
     P2PI_STATE_DOWNLINKS   /* one long vector: the reference of this node, and at a root that of each worker */
 } p2pi_state_kind;
 

@@ -1,34 +1,44 @@
 #include "collective/resync.h"
 
 #include "collective/gossip_kernels.h"
+#include "collective/held_duals.h"
 #include "collective/route.h"
 
 #include <string.h>
 
-/* With a robust aggregator, only the sum of the dual vectors exists. */
 static void
-reset_duals(p2pi_comm *comm, size_t neighbour)
+tell_compact_route(const p2pi_comm *comm)
 {
-    const size_t degree = comm->group.degree;
-
     if (comm->compact != NULL)
-        comm->compact->route->edge_changed(comm->compact, neighbour);
-    for (const p2pi_state *s = comm->states.first; s != NULL && !comm->screening.gossip; s = s->next) {
-        if (s->kind != P2PI_STATE_DUALS)
-            continue;
-        p2p_vec_zero(p2pi_state_at(s, neighbour));
-        for (size_t j = 0; j < degree; j++)
-            comm->target[j] = p2pi_state_at(s, j).data;
-        p2pi_gossip_sum(degree, comm->target, p2pi_state_at(s, degree));
-    }
+        comm->compact->route->edge_changed(comm->compact);
 }
 
 void
 p2pi_resync_drop(p2pi_comm *comm, size_t neighbour)
 {
-    if (comm->group.member[neighbour].alive)
-        reset_duals(comm, neighbour);
+    if (comm->group.member[neighbour].alive) {
+        p2pi_hold_begin(comm, neighbour);
+        tell_compact_route(comm);
+    }
     comm->group.member[neighbour].alive = comm->group.member[neighbour].heard = 0;
+}
+
+/*
+ * The first references of a method with dual vectors follow the iterate. If they began at 0, the compression error of
+ * the first message would disturb the whole swarm. With a filter, the iterate must not leave the node.
+ */
+void
+p2pi_resync_join(p2pi_comm *comm)
+{
+    const p2pi_state *s = comm->states.first;
+
+    if (!p2pi_holds_duals(comm))
+        return;
+    p2pi_hold_nothing(comm);
+    while (s != NULL && s->kind != P2PI_STATE_REFERENCES)
+        s = s->next;
+    if (s != NULL && s->half == 0 && s->first.dim == comm->x->first.dim && comm->filter == NULL)
+        p2p_vec_copy(s->first, p2p_view_of(comm->x->first));
 }
 
 /* With a robust aggregator, no node is trusted with the model of all nodes, except the root of a star. */
@@ -53,16 +63,20 @@ shared_bytes(const p2pi_comm *comm, const p2pi_state *s)
 {
     const int shared = is_per_member(s) || (s->kind == P2PI_STATE_COMMON && p2pi_resync_has_common(comm));
 
+    if (p2pi_is_held(comm, s))
+        return p2pi_hold_bytes(s);
     return shared ? p2pi_bytes_of(s->first) : 0;
 }
 
 size_t
-p2pi_resync_export(const p2pi_comm *comm, uint8_t *out)
+p2pi_resync_export(const p2pi_comm *comm, size_t neighbour, uint8_t *out)
 {
     size_t size = 0;
 
     for (const p2pi_state *s = comm->states.first; s != NULL; size += shared_bytes(comm, s), s = s->next)
-        if (out != NULL && shared_bytes(comm, s) > 0)
+        if (out != NULL && p2pi_is_held(comm, s))
+            p2pi_hold_offer(comm, s, neighbour, out + size);
+        else if (out != NULL && shared_bytes(comm, s) > 0)
             memcpy(out + size, p2pi_state_of(s, s->count - 1).data, shared_bytes(comm, s));
     return size;
 }
@@ -117,11 +131,14 @@ p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, const uint8_t *bytes)
     for (const p2pi_state *s = comm->states.first; s != NULL; bytes += shared_bytes(comm, s), s = s->next) {
         if (is_per_member(s))
             memcpy(p2pi_state_of(s, neighbour).data, bytes, shared_bytes(comm, s));
+        if (p2pi_is_held(comm, s))
+            p2pi_hold_agree(comm, s, neighbour, bytes);
         if (s->kind == P2PI_STATE_DOWNLINKS)
             reset_downlink(comm, s, neighbour);
         if (s->told != NULL)
             p2p_vec_copy(p2pi_state_at(s->told, neighbour), p2p_view_of(s->first));
     }
-    reset_duals(comm, neighbour);
+    tell_compact_route(comm);
+    comm->group.member[neighbour].hold.unknown = 0;
     comm->group.member[neighbour].alive = comm->group.member[neighbour].fresh = 1;
 }

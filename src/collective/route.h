@@ -21,9 +21,9 @@ typedef struct {
     p2p_status (*finish)(p2p_collective *c);
     /** See p2p_laplacian. Only for gossip. */
     p2p_status (*laplacian)(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_gossip_result out);
-    /** Only for comm->compact: c->dual was created; may be NULL. An edge has failed, or was restored. */
+    /** Only for comm->compact: c->dual was created; may be NULL. An edge or its dual vector has changed. */
     p2p_status (*open_duals)(p2p_collective *c);
-    void (*edge_changed)(p2p_collective *c, size_t neighbour);
+    void (*edge_changed)(p2p_collective *c);
 } p2pi_route;
 
 /** A vector that waits for the filter of the node (filtering.h). */

@@ -35,6 +35,7 @@ typedef struct {
     int common;      /* all nodes have the same model */
     int uniform;     /* all neighbours get every vector */
     int concludes;   /* the method tests its iterate itself (p2pi_engine_conclusion) */
+    int holds;       /* a failed edge keeps its dual vectors (collective/held_duals.h) */
     int divided;     /* the vectors have several parts (part.h) */
     size_t messages; /* maximum number of messages in a hop */
     size_t longest;  /* maximum bytes of a message */
@@ -122,16 +123,22 @@ p2p_status p2pi_engine_set(p2pi_engine *self, const char *option, const char *va
 
 /* ---- edges and state */
 
-/** The edge has failed. It is skipped from now on, also in this hop, and its dual vectors become 0. */
+/** The edge has failed. It is skipped from now on, also in this hop, and its dual vectors are held. */
 void p2pi_engine_drop(p2pi_engine *self, size_t neighbour);
+/** The dual vectors of a failed edge become 0. */
+void p2pi_engine_release(p2pi_engine *self, size_t neighbour);
+/** Before a round: hold the dual vectors of newly failed edges for `rounds` rounds, and release those that are due. */
+void p2pi_engine_hold(p2pi_engine *self, uint32_t round, uint32_t rounds);
+/** Before the first round: the node joins a running swarm, and has no state but its iterate. */
+void p2pi_engine_join(p2pi_engine *self);
 /** Some edge of the swarm has failed or was restored. down: some edge is down now. */
 void p2pi_engine_changed(p2pi_engine *self, int down);
 /** Multiply the common regulariser by this factor from now on. At first it is 1. */
 void p2pi_engine_weigh_regulariser(p2pi_engine *self, double weight);
 /** With traits.centre: the means of the root leave out its own vectors from now on. */
 void p2pi_engine_abstain(p2pi_engine *self);
-/** Write the references of this node and the state that is equal at all nodes: traits.shared bytes. */
-void p2pi_engine_shared_export(const p2pi_engine *self, uint8_t *out);
+/** Write the shared state for a neighbour (collective/resync.h): traits.shared bytes. */
+void p2pi_engine_shared_export(const p2pi_engine *self, size_t neighbour, uint8_t *out);
 /** Restore an edge with the export of the neighbour. Both ends do so between the same two rounds. P2P_EPROTO. */
 p2p_status p2pi_engine_restore(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len);
 /**

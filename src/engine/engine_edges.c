@@ -1,6 +1,7 @@
 /* Edges that fail and are restored, and the state for checkpoints, in all parts of an engine. */
 #include "engine/engine_state.h"
 
+#include "collective/held_duals.h"
 #include "collective/resync.h"
 
 static p2pi_comm *
@@ -14,6 +15,27 @@ p2pi_engine_drop(p2pi_engine *self, size_t neighbour)
 {
     for (size_t i = 0; i < self->parts.count; i++)
         p2pi_resync_drop(comm_of(self, i), neighbour);
+}
+
+void
+p2pi_engine_release(p2pi_engine *self, size_t neighbour)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_hold_release(comm_of(self, i), neighbour);
+}
+
+void
+p2pi_engine_hold(p2pi_engine *self, uint32_t round, uint32_t rounds)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_hold_review(comm_of(self, i), round, rounds);
+}
+
+void
+p2pi_engine_join(p2pi_engine *self)
+{
+    for (size_t i = 0; i < self->parts.count; i++)
+        p2pi_resync_join(comm_of(self, i));
 }
 
 int
@@ -51,10 +73,16 @@ p2pi_engine_abstain(p2pi_engine *self)
 }
 
 void
-p2pi_engine_shared_export(const p2pi_engine *self, uint8_t *out)
+p2pi_engine_shared_export(const p2pi_engine *self, size_t neighbour, uint8_t *out)
 {
     for (size_t i = 0; i < self->parts.count; i++)
-        out += p2pi_resync_export(comm_of(self, i), out);
+        out += p2pi_resync_export(comm_of(self, i), neighbour, out);
+}
+
+static size_t
+shared_bytes(const p2pi_engine *self, size_t part)
+{
+    return p2pi_resync_export(comm_of(self, part), 0, NULL);
 }
 
 static p2p_status
@@ -64,7 +92,7 @@ check_shared(const p2pi_engine *self, const uint8_t *bytes, size_t len)
 
     if (len != self->traits.shared)
         return p2p_fail(P2P_EPROTO, "shared state: %zu bytes, expected %zu", len, self->traits.shared);
-    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += p2pi_resync_export(comm_of(self, i++), NULL))
+    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
         st = p2pi_resync_check(comm_of(self, i), bytes);
     return st;
 }
@@ -74,7 +102,7 @@ p2pi_engine_restore(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, s
 {
     const p2p_status st = check_shared(self, bytes, len);
 
-    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += p2pi_resync_export(comm_of(self, i++), NULL))
+    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
         p2pi_resync_restore(comm_of(self, i), neighbour, bytes);
     return st;
 }
@@ -84,7 +112,7 @@ p2pi_engine_follow(p2pi_engine *self, const uint8_t *bytes, size_t len)
 {
     const p2p_status st = check_shared(self, bytes, len);
 
-    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += p2pi_resync_export(comm_of(self, i++), NULL))
+    for (size_t i = 0; i < self->parts.count && st == P2P_OK; bytes += shared_bytes(self, i++))
         p2pi_resync_follow(comm_of(self, i), bytes);
     return st;
 }

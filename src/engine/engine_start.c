@@ -2,6 +2,7 @@
 #include "engine/engine_state.h"
 
 #include "base/fail.h"
+#include "collective/held_duals.h"
 #include "collective/resync.h"
 #include "engine/fitting.h"
 #include "engine/windows.h"
@@ -113,6 +114,7 @@ traits_of(const p2pi_parts *parts)
     t.ring = g->graph == P2PI_RING;
     t.common = first->comm.x->kind == P2PI_STATE_COMMON;
     t.centre = g->graph == P2PI_STAR && g->rank == 0 && g->degree > (t.common ? 0 : 1);
+    t.holds = p2pi_holds_duals(&first->comm);
     t.repeats = g->graph != P2PI_STAR && p2pi_resync_has_common(&first->comm);
     t.uniform = (!(first->uses & P2PI_USES_ROOT) || g->graph == P2PI_COMPLETE) && (g->sends == NULL || g->tracked);
     t.concludes = first->method->conclude != NULL && !(first->method->traits & P2P_METHOD_LOCAL);
@@ -122,7 +124,7 @@ traits_of(const p2pi_parts *parts)
 
         t.messages += comm->hop.transfers;
         t.longest = comm->hop.longest > t.longest ? comm->hop.longest : t.longest;
-        t.shared += p2pi_resync_export(comm, NULL);
+        t.shared += p2pi_resync_export(comm, 0, NULL);
     }
     return t;
 }

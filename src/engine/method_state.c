@@ -2,6 +2,7 @@
 #include "engine/part.h"
 
 #include "base/decimal.h"
+#include "collective/held_duals.h"
 
 #include <p2popt/local.h>
 #include <p2popt/random.h>
@@ -104,6 +105,12 @@ p2p_duals_blend(p2p_context *m, p2p_duals *duals, double a, const p2p_duals *oth
         else
             p2p_vec_combine(d, a, p2p_view_of(d), b, p2p_view_of(p2pi_state_at((const p2pi_state *)others, j)));
     }
+}
+
+void
+p2p_duals_guess(p2p_context *m, p2p_duals *duals, double a, p2p_view g)
+{
+    p2pi_hold_guess(&p2pi_part_of(m)->comm, (const p2pi_state *)duals, a, g);
 }
 
 /* ---- parameters */

@@ -144,6 +144,7 @@ new_part(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec 
                               .filter = config->filter,
                               .storage = storage_of(config),
                               .patient = config->patient,
+                              .whole_bytes = p2p_problem_dim(config->problem) * p2p_dtype_size(x.type),
                               .share = { .entry_bits = config->masked_bits },
                               .part = (uint32_t)self->count };
     *out = self->at[self->count++] = part;

@@ -59,6 +59,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/components.h \
 	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/engine_setup.c %D%/protocol/engine_setup.h \
+	%D%/protocol/holding.c %D%/protocol/holding.h \
 	%D%/protocol/machine.h \
 	%D%/protocol/masked_mode.c %D%/protocol/masked_mode.h \
 	%D%/protocol/masked_start.c %D%/protocol/masked_start.h \

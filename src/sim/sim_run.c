@@ -239,6 +239,10 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
         st = p2p_fail(P2P_EINVAL, "sim: every needs local steps that take time: give compute or cpu");
     else if (links->slow > 1 && links->compute + links->cpu == 0)
         st = p2p_fail(P2P_EINVAL, "sim: slow=%g has no effect: give compute or cpu", links->slow);
+    else if (links->cut > 0 && links->latency + links->compute == 0)
+        st = p2p_fail(P2P_EINVAL, "sim: cut needs time to pass: give latency or compute");
+    else if (links->slow_link > 1 && links->latency + links->bandwidth == 0)
+        st = p2p_fail(P2P_EINVAL, "sim: slow-link=%g has no effect: give latency or bandwidth", links->slow_link);
     else if ((self->actors = calloc(self->count, sizeof *self->actors)) == NULL)
         st = p2pi_fail_memory("sim", self->count * sizeof *self->actors);
     else if ((st = p2pi_board_for(&self->board, config->byzantine, config->swarm->layout->topology)) == P2P_OK &&

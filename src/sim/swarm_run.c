@@ -222,8 +222,9 @@ take_links(p2p_sim_links *out, const p2p_sim_links *given)
 
     if (st != P2P_OK)
         return st;
-    const double values[] = { out->latency,     out->bandwidth, out->compute, out->loss, (double)out->churn,
-                              out->churn_every, out->churn_for, out->line,    out->cpu,  out->slow };
+    const double values[] = { out->latency,     out->bandwidth, out->compute, out->loss,     (double)out->churn,
+                              out->churn_every, out->churn_for, out->line,    out->cpu,      out->slow,
+                              out->slow_link,   out->cut,       out->cut_for, out->cut_every };
     for (size_t i = 0; i < sizeof values / sizeof *values; i++)
         if (!isfinite(values[i]) || values[i] < 0)
             return p2p_fail(P2P_EINVAL, "p2p_sim_links: a member is %g: expected a finite number from 0", values[i]);

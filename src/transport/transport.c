@@ -23,6 +23,16 @@ static const p2p_option sim_options[] = {
       offsetof(p2p_sim_links, churn_every) },
     { "churn-for", P2P_OPT_TIME, "1s", "(0", "1d", "mean time that a fault lasts",
       offsetof(p2p_sim_links, churn_for) },
+    { "slow-link", P2P_OPT_REAL, "1", "1", "1000000", "factor of the times on the first edge of the last node",
+      offsetof(p2p_sim_links, slow_link) },
+    { "cut", P2P_OPT_TIME, "0", "0", "365d", "time at which the first edge of the last node breaks; 0: never",
+      offsetof(p2p_sim_links, cut) },
+    { "cut-for", P2P_OPT_TIME, "0", "0", "365d", "time that the cut lasts; 0: until the end",
+      offsetof(p2p_sim_links, cut_for) },
+    { "cut-every", P2P_OPT_TIME, "0", "0", "365d", "time from the start of a cut to the next one; 0: one cut",
+      offsetof(p2p_sim_links, cut_every) },
+    { "one-way", P2P_OPT_BOOL, "no", NULL, NULL, "the cut loses only the messages of the last node",
+      offsetof(p2p_sim_links, one_way) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
 

@@ -254,6 +254,8 @@ lockstep_drop(lockstep *self, size_t i, size_t j)
     tell(self);
     p2pi_engine_drop(self->engines[i], index_of(self, i, j));
     p2pi_engine_drop(self->engines[j], index_of(self, j, i));
+    p2pi_engine_release(self->engines[i], index_of(self, i, j));
+    p2pi_engine_release(self->engines[j], index_of(self, j, i));
 }
 
 int
@@ -271,7 +273,7 @@ take_state(lockstep *self, size_t from, size_t to)
 
     if (shared == NULL)
         return P2P_ENOMEM;
-    p2pi_engine_shared_export(self->engines[from], shared);
+    p2pi_engine_shared_export(self->engines[from], index_of(self, from, to), shared);
     st = p2pi_engine_restore(self->engines[to], index_of(self, to, from), shared, bytes);
     free(shared);
     return st;

@@ -79,13 +79,13 @@ check_edge(edge_end a, edge_end b)
 }
 
 static int
-is_sum_of_live_edges(const p2pi_node_state *node, const p2pi_state *s)
+is_sum_of_edges(const p2pi_node_state *node, const p2pi_state *s)
 {
     for (size_t k = 0; k < s->first.dim; k++) {
         double rest = entries(s, node->near.degree)[k], size = 1;
 
         for (size_t i = 0; i < node->near.degree; i++) {
-            rest -= node->edges[i].standing == P2PI_LIVE ? entries(s, i)[k] : 0;
+            rest -= entries(s, i)[k];
             size += fabs(entries(s, i)[k]);
         }
         if (!(fabs(rest) <= 1e-9 * size))
@@ -192,8 +192,8 @@ check_state(const world *w, const p2pi_machine *m)
     p2p_status st = P2P_OK;
 
     for (const p2pi_state *s = states_of(m); s != NULL && node->tolerated == 0; s = s->next)
-        if (s->kind == P2PI_STATE_DUALS && !is_sum_of_live_edges(node, s))
-            return p2p_fail(P2P_EPROTO, "round %u: the dual \"%s\" of site %u is not the sum over its live edges",
+        if (s->kind == P2PI_STATE_DUALS && !is_sum_of_edges(node, s))
+            return p2p_fail(P2P_EPROTO, "round %u: the dual \"%s\" of site %u is not the sum over its edges",
                             node->round, s->name, node->rank);
     for (size_t i = 0; i < node->near.degree && st == P2P_OK; i++) {
         const p2pi_machine *other = p2pi_sim_run_machine(w->run, node->near.peers[i]);

@@ -9,8 +9,8 @@
  *
  * - It has not ended without a request.
  * - If both ends of an edge count it as live in the same hop, they hold bitwise identical references.
- * - The duals of such an edge are opposite, those of a failed edge are 0, and a site holds the sum of its edges. The
- *   sum of the duals over the swarm is therefore 0.
+ * - The duals of such an edge are opposite, and a site holds the sum over its edges. The sum of the duals over the
+ *   swarm is therefore 0 whenever all edges are live.
  */
 p2p_status invariants_check(const world *w, size_t site);
 

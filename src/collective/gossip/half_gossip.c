@@ -55,7 +55,7 @@ half_open_duals(p2p_collective *c)
 {
     halves *self = c->own;
 
-    return open_array(c, "edge-duals", P2PI_STATE_OWN, c->comm->group.degree, &self->duals);
+    return open_array(c, "edge-duals", P2PI_STATE_DUALS, c->comm->group.degree, &self->duals);
 }
 
 /* ---- references */
@@ -152,14 +152,12 @@ half_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_gos
 }
 
 static void
-half_edge_changed(p2p_collective *c, size_t neighbour)
+half_edge_changed(p2p_collective *c)
 {
     const halves *self = c->own;
 
-    if (self->duals == NULL)
-        return;
-    p2p_vec_zero(p2pi_state_at(self->duals, neighbour));
-    sum_duals(c);
+    if (self->duals != NULL)
+        sum_duals(c);
 }
 
 const p2pi_route p2pi_route_half_gossip = {

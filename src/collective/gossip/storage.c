@@ -5,13 +5,16 @@
 #include "collective/gossip/sum_gossip.h"
 
 /*
- * Failures cost more with sums, so `auto` allows a node this many vectors for its neighbours. A program that updates the
- * model itself gets fewer, because its updates take memory besides its gradient.
+ * With sums, each failure costs all nodes their dual vectors. `auto` therefore takes sums only if the vectors of the
+ * edges exceed a budget at some node. All nodes must choose alike, so the memory of this machine does not count.
  */
-static size_t
-affordable(const p2pi_comm *comm)
+static int
+needs_sums(const p2pi_comm *comm, size_t per_edge)
 {
-    return p2p_problem_flags(comm->problem) & P2P_PROBLEM_UPDATES ? 1 : 3;
+    static const double budget = 0x1p30; /* bytes */
+    const size_t vectors = per_edge * p2pi_group_largest_degree(&comm->group);
+
+    return vectors > 1 && (double)vectors * (double)comm->whole_bytes > budget;
 }
 
 /* These functions return the feature that needs the full state, or NULL. */
@@ -37,8 +40,7 @@ p2pi_storage_route(const p2pi_comm *comm, size_t per_edge, const p2pi_route **ou
     p2pi_storage storage = comm->storage;
     const char *obstacle;
 
-    if (storage == P2PI_STORE_AUTO && obstacle_in_swarm(comm, P2PI_STORE_SUM) == NULL &&
-        per_edge * p2pi_group_largest_degree(&comm->group) > affordable(comm))
+    if (storage == P2PI_STORE_AUTO && obstacle_in_swarm(comm, P2PI_STORE_SUM) == NULL && needs_sums(comm, per_edge))
         storage = P2PI_STORE_SUM;
     *out = &p2pi_route_gossip;
     if (storage <= P2PI_STORE_FULL)

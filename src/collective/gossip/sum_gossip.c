@@ -35,11 +35,10 @@ begin_epoch(const p2p_collective *c, double number)
 }
 
 static void
-sum_edge_changed(p2p_collective *c, size_t neighbour)
+sum_edge_changed(p2p_collective *c)
 {
     const p2pi_gossip_sums *self = c->own;
 
-    (void)neighbour;
     begin_epoch(c, self->epoch->number + 1);
 }
 

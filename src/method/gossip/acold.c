@@ -80,6 +80,7 @@ send_ahead(void *instance, p2p_context *m)
 {
     const acold *self = instance;
 
+    p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(self->v, 1, p2p_view_of(self->p), -m->step, p2p_view_of(m->g), -m->step,
                      p2p_duals_sum(m, self->d));
     p2p_vec_combine(m->g, 1, p2p_view_of(m->x), 1 / theta_of(self, m), p2p_view_of(self->v));

@@ -32,6 +32,7 @@ send_y(void *instance, p2p_context *m)
 {
     const cold *self = instance;
 
+    p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -m->step, p2p_duals_sum(m, self->d));
     return p2p_send(m, self->e, p2p_view_of(m->g));
 }

@@ -53,6 +53,8 @@ add_gradient(void *instance, p2p_context *m)
         p2p_vec_copy(self->g, p2p_view_of(m->g));
     if (self->flows == NULL)
         p2p_vec_axpy(self->t, 1, p2p_view_of(self->g));
+    if (self->flows != NULL)
+        p2p_duals_guess(m, self->flows, 1, p2p_view_of(self->g));
     p2pi_flows_settle(m, self->flows, self->g, self->t);
     return P2P_OK;
 }

@@ -24,6 +24,7 @@ extra_send(void *instance, p2p_context *m)
 
     if (m->step != m->step_before)
         p2p_duals_blend(m, self->p, p2pi_step_ratio(m, &self->common), NULL, 0);
+    p2p_duals_guess(m, self->p, -m->step, p2p_view_of(m->g));
     p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -1, p2p_duals_sum(m, self->p));
     return p2p_send(m, self->mix, p2p_view_of(m->x));
 }

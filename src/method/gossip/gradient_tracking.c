@@ -33,6 +33,8 @@ send_x(void *instance, p2p_context *m)
 {
     gt *self = instance;
 
+    if (self->flows != NULL)
+        p2p_duals_guess(m, self->flows, 1, p2p_view_of(self->g));
     p2pi_flows_settle(m, self->flows, self->g, self->t);
     if (self->order == DIGING)
         return p2p_send(m, self->mix_x, p2p_view_of(m->x));

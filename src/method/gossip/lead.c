@@ -42,6 +42,7 @@ lead_send(void *instance, p2p_context *m)
 
     if (m->round == 0)
         return p2p_send_change(m, self->first, p2p_view_of(m->x));
+    p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     descend(self, m, self->y);
     return p2p_send(m, self->later, p2p_view_of(self->y));
 }

@@ -2,7 +2,7 @@
  * NIDS (also called exact diffusion) and D2: uncompressed methods whose step size does not depend on the graph.
  *
  *     h^k = x^k - step_k grad f(x^k),  r = step_k / step_{k-1}
- *     round 0:  x^1 = prox(h^0), nothing is sent       (mixed, or a node that joins late: u = h -> sent, as below)
+ *     round 0:  x^1 = prox(h^0), nothing is sent       (mixed, or a node that joins late: u = h - p -> sent, as below)
  *     then:     u^k = h^k + r (x^k - h^{k-1})  -> sent
  *               p^{k+1} = r p^k + lazy sum_j w_ij (u_i - u_j);  x^{k+1} = prox(h^k - p^{k+1})
  *
@@ -41,13 +41,15 @@ nids_send(void *instance, p2p_context *m)
     const double r = p2pi_step_ratio(m, &self->common);
     const p2p_vec h = self->h, u = m->g;
 
-    if (self->begun == 0) {
-        p2p_vec_combine(h, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g));
-        self->begun = 1;
-        return mixes(self, m) ? p2p_send(m, self->mix, p2p_view_of(h)) : P2P_OK;
-    }
     if (r != 1)
         p2p_duals_blend(m, self->p, r, NULL, 0);
+    p2p_duals_guess(m, self->p, -m->step, p2p_view_of(m->g));
+    if (self->begun == 0) {
+        p2p_vec_combine(h, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g));
+        p2p_vec_sub(u, p2p_view_of(h), p2p_duals_sum(m, self->p));
+        self->begun = 1;
+        return mixes(self, m) ? p2p_send(m, self->mix, p2p_view_of(u)) : P2P_OK;
+    }
     p2p_vec_combine3(u, 1 + r, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -r, p2p_view_of(h));
     /* h^k = u^k - r (x^k - h^{k-1}) */
     p2p_vec_combine3(h, 1, p2p_view_of(u), -r, p2p_view_of(m->x), r, p2p_view_of(h));

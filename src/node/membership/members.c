@@ -27,6 +27,7 @@ struct p2pi_members {
     p2pi_outbox *outbox;
     size_t live;
     double paused_at; /* NaN: the node does not pause */
+    double pause;     /* its length in seconds */
     p2pi_edge_state *edges;
     member of[];
 };
@@ -342,9 +343,9 @@ p2pi_members_paused(const p2pi_members *self)
 }
 
 double
-p2pi_members_paused_at(const p2pi_members *self)
+p2pi_members_pause_ends(const p2pi_members *self)
 {
-    return self->paused_at;
+    return self->paused_at + self->pause;
 }
 
 /* A site leaves when its machine reboots, and a program also leaves after an exception. */
@@ -358,14 +359,13 @@ may_return(const p2pi_members *self, size_t i)
 }
 
 p2p_status
-p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int logs)
+p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *ignored, int logs)
 {
     const p2pi_node_state *node = self->node;
-    const double timeout = node->values->connect_timeout;
     char failed[P2PI_WHY_ALL] = "";
     int can_rejoin = 0;
 
-    if (node->now - self->paused_at <= timeout)
+    if (node->now - self->paused_at <= self->pause)
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++) {
         can_rejoin |= may_return(self, i) && !(ignored != NULL && ignored[node->near.peers[i]]);
@@ -375,13 +375,14 @@ p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int logs)
     if (p2pi_members_paused(self))
         return p2p_fail(P2P_ETIMEDOUT,
                         "node %u: no neighbour is left after round %u, and none has rejoined in %s: %s", node->rank,
-                        node->round, p2p_quantity_format(P2P_TIME, timeout).s, failed);
+                        node->round, p2p_quantity_format(P2P_TIME, self->pause).s, failed);
     if (!can_rejoin)
         return p2p_fail(P2P_ETIMEDOUT, "node %u: no neighbour is left after round %u: %s", node->rank, node->round,
                         failed);
     self->paused_at = node->now;
+    self->pause = seconds;
     if (logs)
         p2pi_node_log(node, 1, "no neighbour is left after round %u, waiting for a neighbour for up to %s: %s",
-                      node->round, p2p_quantity_format(P2P_TIME, timeout).s, failed);
+                      node->round, p2p_quantity_format(P2P_TIME, self->pause).s, failed);
     return P2P_OK;
 }

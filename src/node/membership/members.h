@@ -50,14 +50,15 @@ int p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t
 /**
  * No neighbour takes part: pause until one rejoins. Call this again at each tick of the pause.
  *
+ * @param seconds length of the pause, if it begins now.
  * @param ignored by rank, 1 for nodes that are not worth waiting for; may be NULL.
  * @param logs    1: log the start of the pause.
- * @return P2P_OK; P2P_ETIMEDOUT: no neighbour can rejoin, or none did within connect-timeout.
+ * @return P2P_OK; P2P_ETIMEDOUT: no neighbour can rejoin, or none did in time.
  */
-p2p_status p2pi_members_pause(p2pi_members *self, const unsigned char *ignored, int logs);
+p2p_status p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *ignored, int logs);
 int p2pi_members_paused(const p2pi_members *self);
-/** The time at which the pause has begun. */
-double p2pi_members_paused_at(const p2pi_members *self);
+/** The time at which the pause ends. */
+double p2pi_members_pause_ends(const p2pi_members *self);
 /**
  * Returns 1 if every neighbour has ended with P2P_END_LEFT. Once this node has taken part in a round, neighbours that
  * never sent it a hello do not count. They may have left before it started.

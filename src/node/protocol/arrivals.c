@@ -1,5 +1,6 @@
 /* Dispatches the events of the link: received messages, and connections to neighbours that come up or fail. */
 #include "node/protocol/changes.h"
+#include "node/protocol/holding.h"
 #include "node/protocol/message_kinds.h"
 #include "node/protocol/starting.h"
 #include "wire/short_header.h"
@@ -153,9 +154,10 @@ changed(void *user, size_t i, p2pi_link_event event)
     else if (event == P2PI_LINK_NO_HANDSHAKE)
         p2pi_members_explain_failure(
             self->members, i, "its endpoint accepts connections, but they end before the handshake is complete");
-    else if (event == P2PI_LINK_REMOVED)
+    else if (event == P2PI_LINK_REMOVED) {
         p2pi_changes_apply(self, i, p2pi_because(P2PI_CLOSED, "its key was removed from the swarm description"));
-    else
+        p2pi_holding_end(self, i);
+    } else
         replace(self, i);
 }
 

@@ -1,6 +1,7 @@
 #include "node/protocol/changes.h"
 
 #include "node/protocol/ending.h"
+#include "node/protocol/holding.h"
 
 #include <stdio.h>
 
@@ -86,6 +87,7 @@ expel(p2pi_machine *self, size_t i)
     snprintf(why, sizeof why, "it is quarantined: %s", p2p_last_error());
     p2pi_quarantine_expel(self->quarantine, i);
     drop(self, i, 1, why);
+    p2pi_holding_end(self, i);
     suspend(self, i, why);
 }
 
@@ -131,6 +133,7 @@ p2pi_changes_alone(p2pi_machine *self)
     if (is_last_program(self))
         return 0;
     p2pi_changes_release(self);
-    p2pi_ending_ok(self, p2pi_members_pause(self->members, ignored, p2pi_outbox_totals(self->outbox).sequence > 0));
+    p2pi_ending_ok(self, p2pi_members_pause(self->members, p2pi_holding_seconds(self), ignored,
+                                            p2pi_outbox_totals(self->outbox).sequence > 0));
     return 1;
 }

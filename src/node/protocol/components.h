@@ -145,6 +145,7 @@ struct p2pi_machine {
         size_t hops;     /* closed in this round */
         size_t expected; /* messages of each neighbour in the last hop that began to listen */
         double began;    /* time of the first step; NaN: none yet */
+        uint32_t rounds; /* completed since then */
         double waits_since;
         double rests_until; /* the next hop is not closed before this time */
         p2p_view point;     /* of the gradient that the driver computes; no data: none */

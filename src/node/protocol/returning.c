@@ -11,7 +11,7 @@ send_state(p2pi_machine *self, size_t i)
     p2pi_packet *packet = p2pi_outbox_state(self->outbox, i, p2pi_engine_traits_of(self->engine)->shared);
 
     if (packet != NULL)
-        p2pi_engine_shared_export(self->engine, packet->bytes + P2PI_STATE_AT);
+        p2pi_engine_shared_export(self->engine, i, packet->bytes + P2PI_STATE_AT);
     if (!p2pi_outbox_send(self->outbox, i, packet))
         p2pi_changes_apply(self, i, P2PI_UNREACHABLE);
 }

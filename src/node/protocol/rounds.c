@@ -334,6 +334,7 @@ close_round(p2pi_machine *self)
         return;
     self->run.activity = P2PI_BETWEEN;
     self->node.round++;
+    self->run.rounds++;
     if (!p2pi_ending_ok(self, p2pi_shortage_round(&self->shortage, &self->node, p2pi_has_own_loop(self))))
         return;
     if (self->optimality != NULL)

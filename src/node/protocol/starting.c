@@ -131,9 +131,11 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
     }
     p2pi_node_log(&self->node, 2, "takes the model of the swarm, which is newer than its state after round %u",
                   round);
-    if ((st = make_stable_engine(self)) == P2P_OK)
-        use_agreed_numbers(self);
-    return st;
+    if ((st = make_stable_engine(self)) != P2P_OK)
+        return st;
+    use_agreed_numbers(self);
+    p2pi_engine_join(self->engine);
+    return P2P_OK;
 }
 
 static p2p_status
@@ -152,6 +154,8 @@ begin(p2pi_machine *self, int joining)
     }
     if (st != P2P_OK || (round > 0 && (st = load_checkpoint(self, round, joining)) != P2P_OK))
         return st;
+    if (joining && round == 0)
+        p2pi_engine_join(self->engine);
     if (joining) {
         self->node.round = self->mode->first_round(self, p2pi_model_transfer_round(self->model_transfer));
         p2pi_termination_start(&self->termination);

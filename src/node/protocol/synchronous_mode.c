@@ -1,6 +1,7 @@
 /* The mode (mode.h) in which nodes send vectors to their neighbours. */
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
+#include "node/protocol/holding.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
 #include "node/protocol/rounds.h"
@@ -79,7 +80,10 @@ prepare(p2pi_machine *self)
         return 0;
     }
     p2pi_outbox_vote(self->outbox, self->termination.end_count, self->termination.stop);
-    return !p2pi_changes_alone(self);
+    if (p2pi_changes_alone(self))
+        return 0;
+    p2pi_holding_round(self);
+    return 1;
 }
 
 static void

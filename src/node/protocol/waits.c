@@ -152,7 +152,7 @@ log_pause(const p2pi_machine *self)
     char who[P2PI_WHY_ALL];
 
     p2pi_node_log(node, 2, "waiting without a neighbour for %s, for up to %s", list_neighbours(self, is_away, who),
-                  rest_of(node, node->values->connect_timeout, p2pi_members_paused_at(self->members)).s);
+                  rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
 }
 
 /* Only the leader of a check knows that the tolerance is met, so the line holds whether it is met or not. */

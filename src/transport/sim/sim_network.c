@@ -47,6 +47,7 @@ struct p2pi_sim {
     event *line; /* events of the current time, first in first out: a ring buffer with `lined` entries from `head` */
     size_t head, lined, line_capacity;
     uint32_t reply_to;
+    uint32_t bad_peer; /* the first neighbour of the last node */
     p2p_random random; /* of losses */
     p2pi_sim_fate *fate;
     void *fate_user;
@@ -164,6 +165,32 @@ transmit(double *free_at, double start, size_t len, double rate)
     return rate > 0 ? *free_at = fmax(*free_at, start) + (double)len / rate : start;
 }
 
+/* Returns 1 for both directions of the edge that the links may slow down or cut. */
+static int
+is_bad_edge(const p2pi_sim *self, uint32_t from, uint32_t to)
+{
+    const uint32_t last = (uint32_t)self->nodes - 1;
+
+    return (from == last && to == self->bad_peer) || (to == last && from == self->bad_peer);
+}
+
+static double
+slowdown(const p2pi_sim *self, uint32_t from, uint32_t to)
+{
+    return self->links.slow_link > 1 && is_bad_edge(self, from, to) ? self->links.slow_link : 1;
+}
+
+static int
+is_cut(const p2pi_sim *self, uint32_t from, uint32_t to)
+{
+    const p2p_sim_links *links = &self->links;
+    const double since = self->now - links->cut;
+
+    if (links->cut == 0 || since < 0 || !is_bad_edge(self, from, to) || (links->one_way && from < to))
+        return 0;
+    return links->cut_for == 0 || (links->cut_every > 0 ? fmod(since, links->cut_every) : since) < links->cut_for;
+}
+
 /* A packet passes its connection and the lines of both nodes at the same time. The slowest of them decides. */
 static double
 arrival(sim_link *from, size_t neighbour, size_t len)
@@ -171,11 +198,12 @@ arrival(sim_link *from, size_t neighbour, size_t len)
     p2pi_sim *self = from->network;
     const double start = p2pi_processor_time(&from->processor, self->now);
     const size_t bytes = p2pi_line_bytes(len, from->client.is_encrypted);
-    const double carried = transmit(&from->free_at[neighbour], start, bytes, self->links.bandwidth);
+    const double slow = slowdown(self, from->node, from->peers[neighbour]);
+    const double carried = transmit(&from->free_at[neighbour], start, bytes, self->links.bandwidth / slow);
     const double sent = transmit(&from->out_free_at, start, bytes, self->links.line);
     const double received = transmit(&self->link[from->peers[neighbour]].in_free_at, start, bytes, self->links.line);
 
-    return fmax(carried, fmax(sent, received)) + self->links.latency;
+    return fmax(carried, fmax(sent, received)) + slow * self->links.latency;
 }
 
 static int
@@ -183,7 +211,7 @@ is_lost(p2pi_sim *self, uint32_t from, uint32_t to)
 {
     double u;
 
-    if (self->link[from].side != self->link[to].side)
+    if (self->link[from].side != self->link[to].side || is_cut(self, from, to))
         return 1;
     if (self->links.loss == 0)
         return 0;
@@ -238,7 +266,8 @@ send_reply(p2pi_link *link, p2pi_packet *packet)
 
     if (!self->link[self->reply_to].present)
         return 0;
-    return carry(self, from->node, self->reply_to, self->now + self->links.latency, packet);
+    return carry(self, from->node, self->reply_to,
+                 self->now + slowdown(self, from->node, self->reply_to) * self->links.latency, packet);
 }
 
 /* There are no connections. */
@@ -321,6 +350,8 @@ p2pi_sim_join(p2pi_sim *self, uint32_t node, size_t count, const uint32_t *peers
     link->peers = peers;
     link->client = *client;
     link->present = 1;
+    if (node + 1 == self->nodes && count > 0)
+        self->bad_peer = peers[0];
     notify_neighbours(self, link, P2PI_LINK_UP);
     return &link->base;
 }

@@ -244,14 +244,14 @@ END_TEST
 
 START_TEST(bad_shared_state_is_refused)
 {
-    double shared[TRIAL_DIM] = { 0 };
-    const size_t bytes = 20 * sizeof(double);
+    double shared[41] = { 0 };
+    const size_t bytes = 40 * sizeof(double) + sizeof(uint32_t);
 
     ck_ok(trial_start(&t, "cold", "topk:k=2"));
     ck_assert_uint_eq(p2pi_engine_traits_of(t.swarm.engines[0])->shared, bytes);
     p2pi_engine_drop(t.swarm.engines[0], 0);
     ck_fails(p2pi_engine_restore(t.swarm.engines[0], 0, (uint8_t *)shared, bytes - 1), P2P_EPROTO,
-             "159 bytes, expected 160");
+             "323 bytes, expected 324");
     shared[7] = NAN;
     ck_fails(p2pi_engine_restore(t.swarm.engines[0], 0, (uint8_t *)shared, bytes), P2P_EPROTO, "\"e\" is not finite");
     ck_assert_int_eq(lockstep_dropped(&t.swarm, 0, 0), 1);

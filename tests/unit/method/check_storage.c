@@ -138,9 +138,9 @@ START_TEST(the_state_has_its_documented_size)
         size_t nodes;
         p2pi_storage storage;
         double vectors;
-    } cases[] = { { "cold", 3, P2PI_STORE_AUTO, 4 },  { "cold", 9, P2PI_STORE_AUTO, 4 },
-                  { "cold", 3, P2PI_STORE_FULL, 7 },  { "cold", 3, P2PI_STORE_F16, 4.5 },
-                  { "choco", 4, P2PI_STORE_AUTO, 5 }, { "choco", 9, P2PI_STORE_AUTO, 3 } };
+    } cases[] = { { "cold", 3, P2PI_STORE_AUTO, 7 },   { "cold", 136, P2PI_STORE_AUTO, 4 },
+                  { "cold", 3, P2PI_STORE_SUM, 4 },    { "cold", 3, P2PI_STORE_F16, 4.5 },
+                  { "choco", 9, P2PI_STORE_AUTO, 10 }, { "choco", 9, P2PI_STORE_SUM, 3 } };
     p2pi_engine_config config = { .method = cases[_i].method, .storage = cases[_i].storage, .smoothness = 10 };
     p2pi_engine *engine;
     size_t bytes = 0;

@@ -12,6 +12,7 @@ Suite *robust_columns_suite(void);
 Suite *control_suite(void);
 Suite *sim_suite(void);
 Suite *resync_suite(void);
+Suite *short_faults_suite(void);
 Suite *checkpoint_suite(void);
 Suite *granularity_suite(void);
 Suite *churn_suite(void);
@@ -40,6 +41,7 @@ main(void)
         byzantine_suite(),
         sim_suite(),
         resync_suite(),
+        short_faults_suite(),
         checkpoint_suite(),
         granularity_suite(),
         churn_suite(),

@@ -1,0 +1,200 @@
+/* Faults in a swarm that has converged. Short ones must leave it at the optimum, and long ones must move it. */
+#include "swarms.h"
+
+#include <math.h>
+
+#define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+enum { NODES = 6, CONVERGED = 400 };
+
+static const int all[NODES] = { 1, 1, 1, 1, 1, 1 }, without_last[NODES] = { 1, 1, 1, 1, 1, 0 };
+static outcome out;
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+
+/* A round takes about 1 ms. */
+static void
+begin(p2p_sim_links links, const char *const *keys)
+{
+    p2p_node_config config;
+
+    swarm = swarm_of(NODES, keys);
+    ck_ok(p2p_swarm_set(swarm, "round-timeout", "0.02"));
+    config = config_of(swarm, &out);
+    links.latency = 0.001;
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
+}
+
+static void
+end(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+static p2pi_machine_state
+look(size_t rank)
+{
+    return p2pi_machine_look(p2pi_sim_run_machine(run, rank));
+}
+
+static double
+distance_from(const double *optimum)
+{
+    const p2p_view x = p2pi_machine_solution(p2pi_sim_run_machine(run, 0));
+    double distance = 0;
+
+    for (size_t k = 0; k < SWARM_DIM && x.data != NULL; k++)
+        distance = fmax(distance, fabs(p2p_vec_get(x, k) - optimum[k]));
+    return distance;
+}
+
+/* Returns the largest distance of node 0 from the optimum of the present nodes on the way to this round. */
+static double
+run_to(uint32_t round, const int *present)
+{
+    double optimum[SWARM_DIM], largest = 0;
+
+    optimum_of(NODES, present, optimum);
+    while (look(0).round < round) {
+        if (!p2pi_sim_run_step(run) || look(0).end != P2P_END_NONE)
+            ck_with_log(&out, 0, "no round %u", round);
+        largest = fmax(largest, distance_from(optimum));
+    }
+    return largest;
+}
+
+static double
+converge(void)
+{
+    run_to(CONVERGED - 50, all);
+    return run_to(CONVERGED, all);
+}
+
+static const struct {
+    const char *method, *compressor, *state;
+} methods[] = {
+    { "method=cold", "compressor=qinf:bits=2", "state=auto" }, { "method=acold", "compressor=auto", "state=auto" },
+    { "method=lead", "compressor=qinf:bits=4", "state=auto" }, { "method=nids", "compressor=auto", "state=auto" },
+    { "method=extra", "compressor=auto", "state=auto" },       { "method=gt", "compressor=auto", "state=auto" },
+    { "method=cold", "compressor=qinf:bits=4", "state=f16" },
+};
+enum { METHODS = sizeof methods / sizeof *methods };
+
+static void
+begin_method(int i, p2p_sim_links links)
+{
+    begin(links, KEYS(methods[i].method, methods[i].compressor, methods[i].state, "rounds=100000"));
+}
+
+/* With one way, the ends stop in different rounds. */
+START_TEST(a_flapping_link_leaves_the_optimum)
+{
+    double before;
+
+    begin_method(_i / 2, (p2p_sim_links){ .cut = 0.9, .cut_for = 0.03, .cut_every = 0.1, .one_way = _i % 2 });
+    before = converge();
+    ck_assert_ptr_null(strstr(out.log, "is absent"));
+    ck_assert_double_le(run_to(3 * CONVERGED, all), 10 * before + 1e-12);
+    ck_log(&out, "node 0: node 5 is back from round");
+}
+END_TEST
+
+/* Both ends of the edge 4-5 lose their state. */
+START_TEST(restarts_without_checkpoints_leave_the_optimum)
+{
+    double before, after;
+
+    begin_method(_i, (p2p_sim_links){ 0 });
+    before = converge();
+    p2pi_sim_run_kill(run, 4);
+    p2pi_sim_run_kill(run, 5);
+    after = run_to(CONVERGED + 20, all);
+    ck_ok(p2pi_sim_run_revive(run, 4));
+    after = fmax(after, run_to(CONVERGED + 80, all));
+    ck_ok(p2pi_sim_run_revive(run, 5));
+    ck_assert_double_le(fmax(after, run_to(2 * CONVERGED, all)), 100 * before + 1e-12);
+    ck_log(&out, "all 6 nodes are in reach again");
+}
+END_TEST
+
+START_TEST(a_long_absence_ends_the_hold)
+{
+    static const struct {
+        const char *rounds;
+        uint32_t held;
+    } cases[] = { { "rounds=100000", CONVERGED }, { "rounds=1000", (1000 - CONVERGED) / 2 } };
+    const uint32_t release = CONVERGED + cases[_i].held;
+
+    begin((p2p_sim_links){ 0 }, KEYS("method=nids", "compressor=auto", cases[_i].rounds));
+    converge();
+    p2pi_sim_run_kill(run, NODES - 1);
+    ck_assert_double_lt(run_to(release - 5, all), 1e-9);
+    run_to(release + 280, without_last);
+    ck_assert_double_lt(run_to(release + 290, without_last), 1e-6);
+}
+END_TEST
+
+START_TEST(only_a_final_bye_ends_the_hold_at_once)
+{
+    p2pi_machine *last;
+
+    begin((p2p_sim_links){ 0 }, KEYS("method=nids", "compressor=auto", "rounds=100000"));
+    converge();
+    last = p2pi_sim_run_machine(run, NODES - 1);
+    p2pi_machine_for_good(last, _i ? P2PI_FINAL : P2PI_NOT_FINAL);
+    p2pi_machine_leave(last, p2pi_sim_now(p2pi_sim_run_network(run)));
+    run_to(CONVERGED + 300, all);
+    ck_assert_double_lt(run_to(CONVERGED + 310, _i ? without_last : all), 1e-6);
+}
+END_TEST
+
+/* The cut takes about twice connect-timeout, and less than the run so far. dgd holds nothing. */
+START_TEST(a_node_that_is_cut_off_waits_as_long_as_the_others)
+{
+    static const struct {
+        const char *method, *timeout;
+        p2p_end end;
+    } cases[] = { { "method=nids", "return-timeout=0", P2P_END_NONE },
+                  { "method=dgd", "return-timeout=10", P2P_END_NONE },
+                  { "method=dgd", "return-timeout=0", P2P_END_FAILED } };
+    p2pi_sim *network;
+
+    begin((p2p_sim_links){ .compute = 0.004 },
+          KEYS(cases[_i].method, "compressor=auto", cases[_i].timeout, "connect-timeout=0.5", "rounds=100000"));
+    converge();
+    network = p2pi_sim_run_network(run);
+    p2pi_sim_side(network, NODES - 1, 1);
+    run_to(CONVERGED + 200, all);
+    p2pi_sim_side(network, NODES - 1, 0);
+    run_to(CONVERGED + 400, all);
+    ck_assert_int_eq(look(NODES - 1).end, cases[_i].end);
+    ck_assert_int_eq(look(NODES - 1).round > CONVERGED + 300, cases[_i].end == P2P_END_NONE);
+}
+END_TEST
+
+START_TEST(a_slow_link_sets_the_pace)
+{
+    begin((p2p_sim_links){ .slow_link = 10 }, KEYS("method=dgd", "compressor=auto", "rounds=100000"));
+    run_to(CONVERGED, all);
+    ck_assert_double_eq_tol(p2pi_sim_now(p2pi_sim_run_network(run)), CONVERGED * 0.01, 0.2);
+}
+END_TEST
+
+Suite *
+short_faults_suite(void)
+{
+    Suite *suite = suite_create("short faults");
+    TCase *tc = tcase_create("held");
+
+    tcase_set_timeout(tc, 120);
+    tcase_add_checked_fixture(tc, NULL, end);
+    tcase_add_loop_test(tc, a_flapping_link_leaves_the_optimum, 0, 2 * METHODS);
+    tcase_add_loop_test(tc, restarts_without_checkpoints_leave_the_optimum, 0, METHODS - 1);
+    tcase_add_loop_test(tc, a_long_absence_ends_the_hold, 0, 2);
+    tcase_add_loop_test(tc, only_a_final_bye_ends_the_hold_at_once, 0, 2);
+    tcase_add_loop_test(tc, a_node_that_is_cut_off_waits_as_long_as_the_others, 0, 3);
+    tcase_add_test(tc, a_slow_link_sets_the_pace);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
