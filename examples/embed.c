@@ -36,8 +36,9 @@ report(void *user, const p2p_report *r)
 {
     (void)user;
     if (r->end != P2P_END_NONE && r->rank == 0)
-        printf("node 0 after %u rounds: %.9f %.9f %.9f, %.0f bits sent\n", (unsigned)r->round, p2p_vec_get(r->x, 0),
-               p2p_vec_get(r->x, 1), p2p_vec_get(r->x, 2), (double)r->bits_sent);
+        printf("node 0 after %u rounds: %.9f %.9f %.9f, %.0f bits sent\n%s\n", (unsigned)r->round,
+               p2p_vec_get(r->x, 0), p2p_vec_get(r->x, 1), p2p_vec_get(r->x, 2), (double)r->bits_sent,
+               p2p_verdict_text(&r->verdict).s);
 }
 
 int
@@ -48,8 +49,7 @@ main(void)
     p2p_status st;
 
     if ((st = p2p_swarm_new(&swarm)) == P2P_OK && (st = p2p_swarm_set(swarm, "method", "cold")) == P2P_OK &&
-        (st = p2p_swarm_set(swarm, "compressor", "qinf:bits=2")) == P2P_OK &&
-        (st = p2p_swarm_set(swarm, "rounds", "400")) == P2P_OK)
+        (st = p2p_swarm_set(swarm, "compressor", "qinf:bits=2")) == P2P_OK)
         for (size_t i = 0; i < NODES && st == P2P_OK; i++)
             st = p2p_swarm_add(swarm, NULL, NULL);
     config.swarm = swarm;

@@ -27,6 +27,7 @@ p2poptinclude_HEADERS += \
 	include/p2popt/swarm.h \
 	include/p2popt/topology.h \
 	include/p2popt/vector.h \
+	include/p2popt/verdict.h \
 	include/p2popt/version.h
 
 # These headers serve only the tool and the Python package.

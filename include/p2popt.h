@@ -30,6 +30,7 @@
 #include <p2popt/swarm.h>
 #include <p2popt/topology.h>
 #include <p2popt/vector.h>
+#include <p2popt/verdict.h>
 #include <p2popt/version.h>
 
 #endif

@@ -54,6 +54,7 @@ dist_man_MANS += \
 	%D%/p2popt-troubleshooting.7 \
 	%D%/p2popt-tune.1 \
 	%D%/p2popt-tutorial.7 \
+	%D%/p2popt-verdict.7 \
 	%D%/p2popt-web.7 \
 	%D%/p2popt.1
 

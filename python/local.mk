@@ -32,7 +32,8 @@ python_modules = \
 	%D%/p2popt/sklearn.py \
 	%D%/p2popt/solving.py \
 	%D%/p2popt/swarm.py \
-	%D%/p2popt/topology.py
+	%D%/p2popt/topology.py \
+	%D%/p2popt/verdict.py
 python_torch_modules = \
 	%D%/p2popt/torch/__init__.py \
 	%D%/p2popt/torch/_backward.py \

@@ -2,7 +2,7 @@
 # The examples run and say what they should.
 . "$SRCDIR/tests/swarm_lib.sh"
 
-embed() { "$BUILDDIR/embed" >embed.out && said embed.out "3.000000000 3.000000000 5.000000000"; }
+embed() { "$BUILDDIR/embed" >embed.out && said embed.out "3.000000000 3.000000000 5.000000000" "converged: f - f* is at most"; }
 check "embed.c finds the mean of its rows" embed
 classify() {
     "$BUILDDIR/classify" >classify.out && awk '/^f - f/ { good = $5 < 1e-12 } END { exit !good }' classify.out &&

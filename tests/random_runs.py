@@ -112,6 +112,11 @@ def judge(options, model):
     gap, rounding = run["gap"] or 0, 1e-14 * (1 + abs(run["value"] or 0))
     if model:
         gap = model.value(np.load("out/solution.npy").ravel()) - model.minimum()
+    if run["verdict"]["measure"] == "residual" and run["end"] == "tolerance":
+        is_small = run["measure"] != "suboptimality" or gap <= (1e-3 if run["dtype"] == "f32" else 1e-10) * (
+            1 + abs(run["value"])
+        )
+        return "small residual" if is_small else f"! the error is {gap:.3g}, and the residual {run['residual']:.3g}"
     if run["reached"] and run["tolerance"] and gap > run["tolerance"] + rounding:
         return f"! false reached: the error is {gap:.3g}"
     if run["end"] == "tolerance":

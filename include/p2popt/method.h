@@ -140,13 +140,14 @@ typedef struct {
 } p2p_stage;
 
 enum {
-    P2P_METHOD_EXACT = 1,     /* the fixed point is the optimum */
+    P2P_METHOD_EXACT = 1,     /* the fixed point is the optimum, so checks end a run by default */
     P2P_METHOD_GAMES = 2,     /* also solves games (variational inequalities) */
     P2P_METHOD_PROX = 4,      /* keeps x in the set of the problem */
     P2P_METHOD_CONSENSUS = 8, /* averages x_0, without gradients */
     P2P_METHOD_PUSH = 16,     /* needs only weights whose columns sum to 1, so directed graphs are allowed */
     P2P_METHOD_RANGE = 32,    /* accepts compressors that need a range (P2P_ABSOLUTE); it is 1 without p2p_range */
     P2P_METHOD_PAIRS = 64,    /* needs rounds in which a node receives from at most one other node */
+    P2P_METHOD_EXACT_IF_LOSSLESS = 512, /* the fixed point is the optimum if no compressor loses anything */
     /**
      * Before round 0, a node may run more instances of the method on a surrogate problem, to find good factors for its
      * first four automatic options of type P2P_OPT_STEP. The method must converge to the optimum, and must apply

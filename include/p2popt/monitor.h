@@ -31,6 +31,8 @@ typedef struct {
     double bits, bytes, nominal, vectors;
     /* With config.quality: the accuracy at x, and the value and the accuracy on the held-out rows. */
     double accuracy, validation_value, validation_accuracy;
+    /** That of the last report. When all nodes have ended, no_better refers to the objective, if there is one. */
+    p2p_verdict verdict;
 } p2p_round_figures;
 
 /** Called for each complete round, in ascending order. It must not call p2p_monitor_report. */

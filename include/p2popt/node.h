@@ -24,6 +24,7 @@
 #include <p2popt/status.h>
 #include <p2popt/swarm.h>
 #include <p2popt/vector.h>
+#include <p2popt/verdict.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -59,8 +60,8 @@ P2P_API void p2p_identity_clear(p2p_identity *self);
 /** Why a run ended. */
 typedef enum {
     P2P_END_NONE = 0,  /* still running */
-    P2P_END_ROUNDS,    /* the agreed number of rounds */
-    P2P_END_TOLERANCE, /* a bound has met the tolerance; the solution is the checked mean of the iterates */
+    P2P_END_ROUNDS,    /* the limit of the rounds */
+    P2P_END_TOLERANCE, /* a check has met the tolerance; the solution is the checked mean of the iterates */
     P2P_END_STOPPED,   /* a node was asked to stop, and all stopped after the same round */
     P2P_END_FAILED,    /* see the status and the message */
     P2P_END_LEFT       /* this node has left or is suspended, and the others continue */
@@ -101,6 +102,8 @@ typedef struct {
 /**
  * Memory of a program that computes the gradients itself. The node copies this struct and the layers. It borrows x and
  * g until it is destroyed. Methods that need Hessians or single samples refuse an own loop.
+ *
+ * If the run has a tolerance, as by default, the node also asks for the gradients of its checks; see p2popt-verdict(7).
  */
 typedef struct {
     size_t size; /* sizeof(p2p_own_loop) */
@@ -160,7 +163,7 @@ typedef struct {
     uint64_t bits_sent;           /* payload bits, counted once for all receivers */
     uint64_t bytes_out, bytes_in; /* on the wire, headers included, over all neighbours */
     size_t neighbours, absent;
-    double residual;        /* bound on f - f* from the last optimality check; NaN: there is none */
+    double residual;        /* figure of the last check to which the tolerance applies; NaN: there is none */
     double seconds;         /* since round 0; virtual in sim */
     p2p_end end;            /* not P2P_END_NONE in the last report */
     const char *parameters; /* of the method, as in force: "cold:step=0.39,gossip=0.5,dual=0.5" */
@@ -200,6 +203,7 @@ typedef struct {
     double busy;
     uint64_t local_steps; /* since this node has started; 0 without the swarm key `every` */
     p2p_waiting waiting;
+    p2p_verdict verdict; /* final in the last report */
 } p2p_report;
 
 /**
@@ -329,7 +333,8 @@ P2P_API p2p_status p2p_node_open(p2p_node **out, const char *swarm_file, const c
  * Some problems compute with BLAS, whose number of threads belongs to the program. With one thread, such as after
  * openblas_set_num_threads(1), several nodes do not slow each other down, and results are equal on all machines.
  *
- * @return P2P_OK at an orderly end; P2P_EREFUSED (key, or the field of the description that differs); P2P_ETIMEDOUT
+ * @return P2P_OK at an orderly end, also without convergence (see p2p_node_verdict);
+ *         P2P_EREFUSED (key, or the field of the description that differs); P2P_ETIMEDOUT
  *         (a neighbour is missing after connect-timeout, all have failed, or too few are left for the aggregator);
  *         P2P_EDIVERGED; P2P_EUSER; P2P_ENOMEM; P2P_EINVAL (the run has ended, or the node has an own loop).
  */
@@ -526,6 +531,8 @@ P2P_API p2p_status p2p_node_admit(p2p_node *self, p2p_swarm *swarm);
 P2P_API p2p_view p2p_node_solution(const p2p_node *self);
 /** Returns the reason why the run has ended. P2P_END_NONE: it has not ended. */
 P2P_API p2p_end p2p_node_end(const p2p_node *self);
+/** Returns the verdict of the run. It is final when the run has ended. */
+P2P_API p2p_verdict p2p_node_verdict(const p2p_node *self);
 
 /**
  * Free the node. A node that is in its rounds leaves the swarm at once, without callback and checkpoint. Messages that
@@ -558,7 +565,8 @@ typedef struct {
  *
  * @param config     rank, identity, problem, validation, listen, listen_fd, on_ask, on_round, own, background and
  *                   record must be 0 (P2P_ENOTSUP). Callbacks come from one thread at a time. The last report of each
- *                   node (end is not P2P_END_NONE) has its solution. A run that ends before round 1 has no reports.
+ *                   node (end is not P2P_END_NONE) has its solution and its verdict. A run that ends before round 1
+ *                   has no reports.
  * @param transport  "sim" or "sim:latency=1ms,bandwidth=1Gbps,compute=10ms" (one thread, virtual clock: same
  *                   description, same events, same reports), or "inproc" (a thread a node).
  * @param links      of "sim"; NULL: those of the spec.

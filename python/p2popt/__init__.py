@@ -19,9 +19,10 @@ from .model import Model, load_model
 from .node import Node, Report
 from .results import plot, read_run
 from .simulation import Simulation, simulate
-from .solving import Result, ToleranceWarning, solve
+from .solving import Result, solve
 from .swarm import Swarm
 from .topology import Topology
+from .verdict import ToleranceWarning, Verdict
 
 __all__ = [
     "Aggregator",
@@ -48,6 +49,7 @@ __all__ = [
     "Timeout",
     "ToleranceWarning",
     "Topology",
+    "Verdict",
     "__version__",
     "aggregate",
     "compare",

@@ -9,6 +9,7 @@ from ._library import ffi, lib, pointer, sized, text
 from .errors import Diverged, check, kept, new
 from .node import end_name, log_callback
 from .swarm import Swarm
+from .verdict import verdict_of
 
 
 class SwarmRun:
@@ -49,7 +50,7 @@ class SwarmRun:
         check(status)
         end = ffi.new("p2p_end *")
         lib.p2p_monitor_result(self._monitor, pointer("double", self.x), end)
-        self.end = end_name(end[0])
+        self.end, self.verdict = end_name(end[0]), verdict_of(lib.p2p_monitor_last(self._monitor).verdict)
         shares = ffi.new("p2p_site_share **")
         count = lib.p2p_monitor_shares(self._monitor, shares)
         self.shares = ffi.new("p2p_site_share[]", [shares[0][i] for i in range(count)])

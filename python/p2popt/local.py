@@ -3,10 +3,8 @@
 import concurrent.futures
 import contextlib
 import dataclasses
-import math
 import operator
 import select
-import warnings
 from typing import Any, Callable, Iterable, Sequence
 
 import numpy as np
@@ -15,8 +13,8 @@ from numpy.typing import ArrayLike
 from ._library import array_of, ffi, lib, pointer, reals, sized
 from .errors import InvalidArgument, RunEnded, check, new
 from .node import end_name, log_callback, open_node
-from .solving import ToleranceWarning
 from .swarm import Setting, Swarm
+from .verdict import Verdict, verdict_of, warn_unless_converged
 
 
 @dataclasses.dataclass(frozen=True)
@@ -29,6 +27,7 @@ class LocalResult:
     residual: float  #: of the last check. NaN: there is none
     nodes: int  #: nodes that this check includes
     bits: int  #: payload bits, counted once for all receivers
+    verdict: Verdict  #: whether x has converged
 
 
 def _count(name: str, value: int) -> int:
@@ -122,7 +121,7 @@ class LocalProblem:
             if event.error.status:
                 lib.p2p_fail(event.error.status, b"%s", event.error.text)
             run.check(event.error.status)
-        return run.results(swarm, [swarm.rank])[0]
+        return run.results([swarm.rank])[0]
 
 
 def _wait(swarm: Swarm, descriptor: int, milliseconds: int) -> None:
@@ -155,7 +154,7 @@ class _Run:
 
     def _report(self, _user: Any, r: Any) -> None:
         if r.end:
-            figures = end_name(r.end), r.round, r.residual, r.checked, r.bits_sent
+            figures = end_name(r.end), r.round, r.residual, r.checked, r.bits_sent, verdict_of(r.verdict)
             self._results[r.rank] = LocalResult(array_of(r.x).copy(), *figures)
 
     def check(self, status: int) -> None:
@@ -163,15 +162,12 @@ class _Run:
             raise self._error
         check(status)
 
-    def results(self, swarm: Swarm, ranks: Iterable[int]) -> list[LocalResult]:
+    def results(self, ranks: Iterable[int]) -> list[LocalResult]:
         if missing := [rank for rank in ranks if rank not in self._results]:
             raise RunEnded(f"the run of node {missing[0]} has ended before its first round")
         results = [self._results[rank] for rank in ranks]
-        if missed := [r for r in results if r.end == "rounds" and swarm._arguments.get("tolerance") != 0]:
-            residual = "unknown" if math.isnan(missed[0].residual) else f"{missed[0].residual:.3g}"
-            warnings.warn(
-                f"the residual is {residual} after {missed[0].rounds} rounds", ToleranceWarning, stacklevel=3
-            )
+        if results and results[0].end == "rounds":
+            warn_unless_converged(results[0].verdict, results[0].rounds, stacklevel=3)
         return results
 
 
@@ -182,8 +178,8 @@ def solve_local(
 
     Args:
         transport: as in `solve`.
-        settings: keys of p2popt-swarm(5), with "_" for "-". The defaults are the method admm and the tolerance 1e-6.
-            A ToleranceWarning reports a miss.
+        settings: keys of p2popt-swarm(5), with "_" for "-". The default method is admm. Unless `rounds` is given,
+            the tolerance is 1e-6. A ToleranceWarning reports a miss.
 
     Raises:
         InvalidArgument: a size, a copy or a setting is invalid.
@@ -207,4 +203,4 @@ def solve_local(
             thread.submit(work).result()
         finally:
             run.stop[0] = 1
-    return run.results(swarm, range(len(problems)))
+    return run.results(range(len(problems)))

@@ -21,6 +21,7 @@ from ._library import array_of, ffi, lib, sized, text, vector
 from ._member import delayed_interrupt, is_in_callback, node_callback
 from .errors import InvalidArgument, RunEnded, check
 from .swarm import Swarm
+from .verdict import Verdict, verdict_of, warn_unless_converged
 
 # Python handles signals only between two calls of the library. This is the longest wait in one call, in seconds.
 _SLICE = 0.1
@@ -191,6 +192,7 @@ class Node:
             own.g = vector(g, True)
         self.swarm = swarm.replace(dtype=f"f{8 * x.itemsize}")
         self._event = sized("p2p_event")
+        self._verdict: Verdict | None = None
         self._handle = ffi.new("p2p_node **")
         self._cleanup = contextlib.ExitStack()
         self._close = weakref.finalize(self, _destroy, self._handle, os.getpid(), self._cleanup, self.swarm, x, g)
@@ -216,16 +218,22 @@ class Node:
         """Report the gradient, and wait for the next point in x. The first call only connects the node.
 
         Returns:
-            True if the node needs the gradient at x. False if the run has ended, and x is the solution.
+            True if the node needs the gradient at x. False if the run has ended, and x is its result.
+            A ToleranceWarning reports a result that has not converged; see `verdict`.
 
         Raises:
             Diverged: the gradient is not finite and was not taken, or the run has diverged.
             Refused: a neighbour has other settings, or refuses the key.
             Timeout: a neighbour did not connect, or all neighbours have failed.
         """
+        was_running = not self._event.end
         self._wait(lib.p2p_node_next, _SLICE, self._event)
         if not self._event.end:
             self.swarm.host.compute()
+        else:
+            self._verdict = self.verdict
+        if was_running and self._event.end == lib.P2P_END_ROUNDS:
+            warn_unless_converged(self.verdict, self.round, stacklevel=2)
         return not self._event.end
 
     def _wait(self, function: Callable[..., int], *arguments: Any) -> None:
@@ -280,6 +288,15 @@ class Node:
     def end(self) -> str | None:
         """The reason of the end: "rounds", "tolerance", "stopped", "failed" or "left". None while the node runs."""
         return end_name(self._event.end) if self._event.end else None
+
+    @property
+    def verdict(self) -> Verdict:
+        """Whether x has converged. It is final when `next` has returned False, and then outlasts `close`."""
+        if self._verdict is not None:
+            return self._verdict
+        sizes = ffi.new("double[]", lib.p2p_node_sizes(self._node, ffi.NULL, 0))
+        lib.p2p_node_sizes(self._node, sizes, len(sizes))
+        return verdict_of(lib.p2p_node_verdict(self._node), tuple(sizes))
 
     @property
     def report(self) -> Report:

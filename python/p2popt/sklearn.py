@@ -11,7 +11,8 @@ The objectives are those of the classes with the same names in sklearn.linear_mo
         variance of y. A ConvergenceWarning reports a miss.
     random_state: seed of random compressors and graphs.
 
-`fit` sets coef_, intercept_, n_iter_ (rounds) and bits_ (payload per node). Its errors are those of `p2popt.solve`.
+`fit` sets coef_, intercept_, n_iter_ (rounds), bits_ (payload per node) and verdict_ (a `p2popt.Verdict`). Its errors
+are those of `p2popt.solve`.
 
 LogisticRegression(C=math.inf) of two classes and Ridge(alpha=0) have no penalty. Their statistics_ is the table of
 coefficients, a `p2popt.Statistics` with standard errors and p-values. With a penalty it is None.
@@ -31,8 +32,9 @@ from sklearn.exceptions import ConvergenceWarning
 from sklearn.utils import check_random_state, multiclass, validation
 
 from .errors import InvalidArgument
-from .solving import ToleranceWarning, solve
+from .solving import solve
 from .topology import Topology
+from .verdict import ToleranceWarning
 
 __all__ = ["ElasticNet", "Lasso", "LogisticRegression", "Ridge"]
 
@@ -81,10 +83,10 @@ class _LinearModel(BaseEstimator):
             rows = self._with_names(X) if mean is None else X - mean
             nodes = None if isinstance(self.topology, Topology) else min(self.nodes, len(y))
             fit = solve(rows, y, problem, nodes, tolerance=tolerance, **self._settings())
-        if tolerance > 0 and fit.end != "tolerance":
-            message = f"tol={self.tol} is not proven after {fit.rounds} rounds: scale the features, or raise max_iter"
+        if fit.verdict.outcome == "not converged":
+            message = f"after {fit.rounds} rounds, {fit.verdict}: scale the features, or raise max_iter"
             warnings.warn(message, ConvergenceWarning, stacklevel=3)
-        self.n_iter_, self.bits_ = fit.rounds, fit.bits
+        self.n_iter_, self.bits_, self.verdict_ = fit.rounds, fit.bits, fit.verdict
         self.statistics_ = None if self._is_penalised() else fit.model.statistics
         W, b = fit.model.arrays
         return W, b if mean is None else b - W @ mean

@@ -18,19 +18,16 @@ from .errors import Diverged, Error, InvalidArgument, NotSupported, check, new
 from .model import Model
 from .swarm import Swarm, canonical_spec
 from .topology import Topology
+from .verdict import warn_unless_converged
 
 if TYPE_CHECKING:
     import matplotlib.axes
     import pandas
 
 _USE = ("weight", "share", "clipped", "rejected")
-_AUTOMATIC = ("method", "compressor", "mixing")  # keys for which "auto" means not given
+_AUTOMATIC = ("method", "compressor", "mixing", "rounds")  # keys for which "auto" means not given
 _TABLE_DEFAULTS = {"lambda": "0", "intercept": "yes", "weights": "samples"}
 _logger = logging.getLogger("p2popt")
-
-
-class ToleranceWarning(RuntimeWarning):
-    """A run has ended without a proof that it has met its tolerance."""
 
 
 def _automatic_options(row: Any) -> list[list[str]]:
@@ -129,7 +126,8 @@ class Result:
     Attributes:
         x: the mean of the iterates of the honest nodes, float64 of shape (dim,).
         value: f(x).
-        residual: the last proven bound on f - f*. NaN: there is none.
+        verdict: a `Verdict`, which says whether x has converged.
+        residual: the figure of the last check to which the tolerance applies. NaN: there is none.
         rounds: number of complete rounds.
         bits: payload bits that a node has sent, counted once for all receivers. Mean over the nodes.
         seconds: duration of the rounds. The transport sim has a virtual clock.
@@ -143,7 +141,7 @@ class Result:
 
     def __init__(self, run: SwarmRun, objective: Any, swarm: Swarm, means: dict[str, float]) -> None:
         last = run.rows[-1]
-        self.x, self.end, self.method = run.x, run.end, run.parameters
+        self.x, self.end, self.method, self.verdict = run.x, run.end, run.parameters, run.verdict
         self.value, self.residual, self.seconds = last["value"], last["residual"], last["seconds"]
         self.rounds, self.bits = last["round"], last["bits_per_node"]
         self._rows, self._absences, self._objective = run.rows, run.absences, objective
@@ -157,7 +155,7 @@ class Result:
 
     def __repr__(self) -> str:
         sent = _units.format(_units.BITS, self.bits)
-        return f"<Result of {self._label}: f = {self.value:.10g} after {self.rounds} rounds, {sent}>"
+        return f"<Result of {self._label}: f = {self.value:.10g} after {self.rounds} rounds, {sent}, {self.verdict.outcome}>"
 
     def __getstate__(self) -> dict[str, Any]:
         state = {key: value for key, value in vars(self).items() if not isinstance(value, ffi.CData)}
@@ -194,9 +192,10 @@ class Result:
         columns = ffi.new("p2p_column[]", [{"name": name, "mean": mean, "spread": 1} for name, mean in names.items()])
         training.columns = columns if names else ffi.NULL
         if self.end == "tolerance":
-            training.bound = self.residual
-        if self._tolerance > 0 or self.end == "tolerance":
-            training.reached = lib.P2P_TOLERANCE_REACHED if self.end == "tolerance" else lib.P2P_TOLERANCE_MISSED
+            training.reached = lib.P2P_TOLERANCE_REACHED
+            training.bound = self.verdict.figure if self.verdict.measure == "bound" else 0
+        elif self.verdict.outcome == "not converged":
+            training.reached = lib.P2P_TOLERANCE_MISSED
         if np.size(self.x) != (dim := lib.p2p_objective_dim(self._objective)):
             raise InvalidArgument(f"x has {np.size(self.x)} entries: expected {dim}")
         x, fit = pointer("double", self.x), ffi.new("p2p_fit *")
@@ -241,7 +240,7 @@ def solve(
     nodes: int | None = None,
     *,
     rounds: int | None = None,
-    tolerance: float | None = None,
+    tolerance: float | str | None = None,
     transport: str = "sim",
     byzantine: str | None = None,
     start: Model | None = None,
@@ -257,9 +256,10 @@ def solve(
         problem: a spec of p2popt-problems(7). As for each table, the defaults are weights=samples,
             intercept=yes, and no penalty for logistic. The intercept is the end of x. The positive class of a classifier is logged.
         nodes: number of nodes. Default: the size of a `Topology`, else 1.
-        rounds: maximum number of rounds. Default: 1000, or the limit that the method "auto" chooses.
-        tolerance: the run ends when a proven bound on f - f* is at most this. 0: never. Default: 1e-10, or 0 if
-            `rounds` or `tolerate` is given. A ToleranceWarning reports a miss.
+        rounds: number of rounds, or their limit with a tolerance. By default, an exact method runs until it has
+            converged, and other methods do 1000 rounds; see p2popt-verdict(7).
+        tolerance: the run ends when a proven bound on f - f* is at most this, or else the relative residual. 0: never.
+            Default: "auto", or 0 if `rounds` is given. A ToleranceWarning reports a miss.
         transport: "sim", "sim:latency=50ms,bandwidth=10Mbps", or "inproc" for threads.
         byzantine: attack of some nodes, such as "sign-flip@3,5"; see p2popt-aggregators(7).
         start: the run begins at this model, such as `fit.model` or a result of `load_model`. Its features must be
@@ -274,25 +274,24 @@ def solve(
         Diverged: the iterates have diverged, or a regression without a penalty has no unique solution.
     """
     nodes = node_count(nodes, settings.get("topology"))
-    if tolerance is None:
-        tolerance = 1e-10 if rounds is None and not settings.get("tolerate") else 0
     problem = for_table(problem)
-    swarm = Swarm(nodes, problem=problem, rounds=1000 if rounds is None else rounds, tolerance=tolerance)
+    settings.update(
+        {key: value for key, value in (("rounds", rounds), ("tolerance", tolerance)) if value is not None}
+    )
     settings = {key: value for key, value in settings.items() if value != "auto" or key not in _AUTOMATIC}
-    swarm = swarm.replace(**settings)
+    swarm = Swarm(nodes, problem=problem).replace(**settings)
     is_byzantine = byzantine_flags(byzantine, len(swarm))
     objective, means = objective_of(X, y, swarm, is_byzantine), column_means(X)
     if notice := text(lib.p2p_problem_notice(_first_problem(objective))):
         _logger.info("%s", notice)
     if "method" not in settings:
-        _choose(swarm, objective, [*settings, "tolerance", *([] if rounds is None else ["rounds"])], transport)
+        _choose(swarm, objective, settings, transport)
     run = SwarmRun(swarm, objective, transport, byzantine, is_byzantine, _handle_of(start, X))
     if lib.p2p_problem_is_plain_fit(_first_problem(objective)) and canonical_spec(swarm, "method") != "newton":
         _minimum(objective)  # only newton finds out by itself that a fit does not exist
     result = Result(run, objective, swarm, means)
     _warn_of_small_shares(result._shares, is_byzantine)
-    if tolerance > 0 and result.end != "tolerance":
-        bound = "unknown" if math.isnan(result.residual) else f"at most {result.residual:.3g}"
-        message = f"f - f* is {bound} after {result.rounds} rounds: the tolerance is {tolerance:g}"
-        warnings.warn(message, ToleranceWarning, stacklevel=2)
+    warn_unless_converged(result.verdict, result.rounds, stacklevel=2)
+    if result.verdict.no_better and result._tolerated:
+        warnings.warn("the result is no better than the start", RuntimeWarning, stacklevel=2)
     return result

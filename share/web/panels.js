@@ -27,11 +27,11 @@ function figure([id, name, number, note]) {
 
 export function showFigures({ about, nodes, latest: p }) {
   const round = d3.max([p.round, d3.min(nodes, node => node.state === 'running' ? node.round : undefined)]);
-  const goal = Number(about.tolerance) > 0 ? `tolerance ${about.tolerance}` : 'no tolerance';
+  const goal = about.tolerance !== '0' ? `tolerance ${about.tolerance}` : 'no tolerance';
   const held = (value, format) => known(value) ? `validation ${format(value)}` : 'training';
 
   byId('figures').replaceChildren(...[
-    ['round', 'Round', count(round), `of ${count(Number(about.rounds))}`],
+    ['round', 'Round', count(round), about.rounds === 'auto' ? '' : `of ${count(Number(about.rounds))}`],
     known(p.gap) ? ['gap', gapName(about), real(p.gap), goal] : known(p.residual) && ['bound', 'Bound', real(p.residual), goal],
     ['loss', 'Loss', real(p.value), held(p.validation_value, real)],
     known(p.accuracy) && ['accuracy', 'Accuracy', percent(p.accuracy), held(p.validation_accuracy, percent)],

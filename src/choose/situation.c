@@ -49,9 +49,7 @@ flags_of_problem(p2p_problem *problem)
 {
     const unsigned traits = problem->vt != NULL ? problem->vt->traits : 0;
     const unsigned has = p2p_problem_flags(problem);
-    const unsigned flags = (has & P2P_PROBLEM_PROX ? P2PI_IF_PROX : 0) |
-                           (p2pi_bound_exists(problem) ? P2PI_IF_BOUND : 0) |
-                           (traits & P2PI_PROBLEM_FLAT ? P2PI_IF_FLAT : 0);
+    const unsigned flags = has & P2P_PROBLEM_PROX ? P2PI_IF_PROX : 0;
     const unsigned convex = P2PI_IF_CONVEX | (p2p_problem_dim(problem) <= HESSIAN_DIM_MAX ? P2PI_IF_HESSIAN : 0);
 
     if (has & (P2P_PROBLEM_ZERO | P2P_PROBLEM_GAME))
@@ -75,7 +73,6 @@ add_condition(p2pi_situation *self, p2p_problem *problem)
         self->flags |= P2PI_IF_STRONG | (self->flags & P2PI_IF_GAME ? 0 : P2PI_IF_CONVEX);
     else if (p2pi_convexity_near(problem, NULL, L, &mu, &radius) != P2P_OK || !(mu > 0))
         return;
-    self->flags &= ~(unsigned)P2PI_IF_FLAT;
     self->condition = fmax(1, L / mu);
     self->assumed.condition = 0;
 }

@@ -34,11 +34,9 @@ enum {
     P2PI_IF_RELIABLE = 1 << 20, /* no failures are announced */
     P2PI_IF_WHOLE = 1 << 21,    /* no setting divides or signs the vectors */
     P2PI_IF_UNBIASED = 1 << 22, /* the compressor is given, and is unbiased */
-    P2PI_IF_BOUND = 1 << 23,    /* optimality checks can give a bound */
-    P2PI_IF_FLAT = 1 << 24,     /* f may have flat directions, along which they give none */
-    P2PI_IF_PROGRAM = 1 << 25,  /* the description has no data */
-    P2PI_IF_TOLERATE = 1 << 26, /* the key tolerate is not 0 */
-    P2PI_IF_PLAIN = 1 << 27     /* a regression on a table, without a penalty */
+    P2PI_IF_PROGRAM = 1 << 23,  /* the description has no data */
+    P2PI_IF_TOLERATE = 1 << 24, /* the key tolerate is not 0 */
+    P2PI_IF_PLAIN = 1 << 25     /* a regression on a table, without a penalty */
 };
 
 enum { P2PI_COMPLETE_NODES_MAX = 64 };

@@ -5,6 +5,7 @@
 #include "choose/masked_choice.h"
 #include "choose/ranking.h"
 #include "choose/tolerant_choice.h"
+#include "swarm/round_limit.h"
 #include "swarm/tolerate.h"
 
 #include <math.h>
@@ -13,8 +14,7 @@
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
 
-enum { USUAL_ROUNDS = 1000, ROUNDS_MAX = 1000000, REPORTS = 100, REPORT_EVERY_MAX = 100, DAY = 86400 };
-enum { MASKED_ROUNDS = 200 };
+enum { REPORTS = 100, REPORT_EVERY_MAX = 100, DAY = 86400 };
 
 typedef struct {
     p2pi_situation situation;
@@ -94,34 +94,19 @@ is_exact(const decision *self)
     return !has(self, inexact) && !(has(self, P2PI_IF_CHANGING) && has(self, P2PI_IF_PROX));
 }
 
-/* If a bound ends the run, the limit of the rounds only guards against a wrong estimate. It has one significant digit. */
-static double
-round_limit(const decision *self, int has_bound)
-{
-    const double rounds = self->best->cost.rounds * (has_bound && !has(self, P2PI_IF_FLAT) ? 100 : 10);
-    const double unit = pow(10, floor(log10(rounds))), limit = unit * ceil(rounds / unit);
-
-    if (has_bound)
-        return fmin(fmax(limit, USUAL_ROUNDS), ROUNDS_MAX);
-    return self->best->candidate->law == P2PI_LAW_NEWTON || self->best->candidate->local_steps > 1
-               ? fmin(limit, USUAL_ROUNDS)
-               : USUAL_ROUNDS;
-}
-
+/* The nodes end an exact method themselves. With local steps, ten times the estimate may be less than the usual rounds. */
 static void
 set_end(decision *self)
 {
-    const int has_bound = is_exact(self) && has(self, P2PI_IF_BOUND);
-    const double limit = round_limit(self, has_bound);
+    const double rounds = 10 * self->best->cost.rounds;
+    const double unit = pow(10, floor(log10(rounds))), limit = unit * ceil(rounds / unit);
 
     if (is_given(self, "rounds") || has(self, P2PI_IF_PROGRAM))
         return;
-    if (has_bound)
-        set(self, "tolerance", "auto");
-    if (limit != USUAL_ROUNDS)
-        set_number(self, "rounds", limit);
-    if (has_bound)
+    if (is_exact(self))
         set_number(self, "report-every", fmin(self->best->cost.rounds / REPORTS, REPORT_EVERY_MAX));
+    else if (self->best->candidate->local_steps > 1 && limit < P2PI_USUAL_ROUNDS)
+        set_number(self, "rounds", limit);
 }
 
 static void
@@ -247,15 +232,12 @@ choose_newton(decision *self)
         set(self, "topology", nodes <= P2PI_COMPLETE_NODES_MAX ? "complete" : "star");
     self->best->cost.dense_hop = is->links.latency + bytes * fmax(nodes / is->links.line, 1 / is->links.bandwidth);
     set_timeouts(self);
-    if (!is_given(self, "rounds")) {
-        set(self, "tolerance", "auto");
+    if (!is_given(self, "rounds"))
         set(self, "report-every", "1");
-    }
     EXPLAIN(self, ", because a fit without a penalty gets standard errors from the summed Hessian");
     return self->status;
 }
 
-/* A problem may have no bound. Its run then ends long after the rounds have stopped changing the model. */
 static p2p_status
 choose_masked(decision *self, const char *method, double seconds)
 {
@@ -265,11 +247,8 @@ choose_masked(decision *self, const char *method, double seconds)
         set(self, "topology", "complete");
     self->best->cost.dense_hop = self->situation.links.latency + seconds;
     set_timeouts(self);
-    if (!is_given(self, "rounds")) {
-        set(self, "tolerance", "auto");
-        set_number(self, "rounds", MASKED_ROUNDS);
+    if (!is_given(self, "rounds"))
         set(self, "report-every", "1");
-    }
     EXPLAIN(self, ", because it has masks: the sites see only sums over all sites");
     return self->status;
 }

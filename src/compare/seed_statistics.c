@@ -70,7 +70,7 @@ margin_of(double a, double b)
     return fabs(margin) >= ROUNDING ? margin : 0;
 }
 
-static p2p_verdict
+static p2p_ranking
 student_test(const double *a, const double *b, size_t count)
 {
     const double n = (double)count;
@@ -86,7 +86,7 @@ student_test(const double *a, const double *b, size_t count)
 }
 
 /* One outlier makes Student's test undecided, so a strict sign test comes first. */
-p2p_verdict
+p2p_ranking
 p2p_paired_less(const double *a, const double *b, size_t count, int or_equal)
 {
     const size_t rare = rare_counts(count, SIGN_ERROR_RATE);

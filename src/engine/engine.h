@@ -36,6 +36,7 @@ typedef struct {
     int uniform;     /* all neighbours get every vector */
     int concludes;   /* the method tests its iterate itself (p2pi_engine_conclusion) */
     int holds;       /* a failed edge keeps its dual vectors (collective/held_duals.h) */
+    int exact;       /* with these settings and full gradients, it converges to the solution of the problem */
     int divided;     /* the vectors have several parts (part.h) */
     size_t messages; /* maximum number of messages in a hop */
     size_t longest;  /* maximum bytes of a message */

@@ -1,5 +1,6 @@
 /* An engine, from its configuration to the first round. */
 #include "engine/engine_state.h"
+#include "engine/fitting.h"
 
 #include "base/fail.h"
 #include "collective/held_duals.h"
@@ -118,6 +119,7 @@ traits_of(const p2pi_parts *parts)
     t.repeats = g->graph != P2PI_STAR && p2pi_resync_has_common(&first->comm);
     t.uniform = (!(first->uses & P2PI_USES_ROOT) || g->graph == P2PI_COMPLETE) && (g->sends == NULL || g->tracked);
     t.concludes = first->method->conclude != NULL && !(first->method->traits & P2P_METHOD_LOCAL);
+    t.exact = p2pi_is_exact(first);
     t.divided = parts->count > 1;
     for (size_t i = 0; i < parts->count; i++) {
         const p2pi_comm *comm = &parts->at[i]->comm;

@@ -267,6 +267,28 @@ warn_if_inexact(p2pi_part *part)
                          part->warning[0] != '\0' ? "; " : "", part->setting.method, cause.s);
 }
 
+static int
+is_lossless(const p2pi_part *part)
+{
+    for (const p2p_collective *c = part->collectives; c != NULL; c = c->next)
+        if (c->stream != 0 && (c->transfers == NULL || c->transfers->compressor == NULL ||
+                               !(p2p_compressor_constants_of(c->transfers->compressor)->traits & P2P_LOSSLESS)))
+            return 0;
+    return 1;
+}
+
+int
+p2pi_is_exact(const p2pi_part *part)
+{
+    const unsigned traits = part->method->traits;
+
+    if (part->comm.screening.robust || part->comm.channel != NULL || part->comm.storage == P2PI_STORE_F16 ||
+        part->comm.storage == P2PI_STORE_BF16)
+        return 0;
+    return (traits & (P2P_METHOD_EXACT | P2P_METHOD_SEARCH)) ||
+           ((traits & P2P_METHOD_EXACT_IF_LOSSLESS) && is_lossless(part));
+}
+
 p2p_status
 p2pi_fits_started(p2pi_part *part, unsigned compressor_traits)
 {

@@ -1,10 +1,11 @@
 /* Functions of a node that callbacks and other threads may call while it runs. */
 #include "base/host.h"
 #include "data/dataset.h"
-#include "node/protocol/verdict.h"
+#include "node/protocol/node_verdict.h"
 #include "node/stepping.h"
 #include "swarm/description.h"
 
+#include <math.h>
 #include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/statistics.h>
 #include <p2popt/unstable/swarm_details.h>
@@ -132,6 +133,24 @@ p2p_node_end(const p2p_node *self)
         return P2P_END_FAILED;
     P2PI_TURN(self->turns);
     return p2pi_machine_look(self->driver.machine).end;
+}
+
+p2p_verdict
+p2p_node_verdict(const p2p_node *self)
+{
+    if (self == NULL)
+        return (p2p_verdict){ .figure = NAN, .tolerance = NAN, .duality_gap = NAN };
+    P2PI_TURN(self->turns);
+    return p2pi_machine_verdict(self->driver.machine);
+}
+
+size_t
+p2p_node_sizes(const p2p_node *self, double *sizes, size_t capacity)
+{
+    if (self == NULL)
+        return 0;
+    P2PI_TURN(self->turns);
+    return p2pi_machine_sizes(self->driver.machine, sizes, sizes != NULL ? capacity : 0);
 }
 
 p2p_status

@@ -9,9 +9,11 @@ libcore_la_SOURCES += \
 	%D%/run_count.c %D%/run_count.h \
 	%D%/snapshot.c %D%/snapshot.h \
 	%D%/stepping.c %D%/stepping.h \
+	%D%/verdict_text.c \
 	%D%/turns.c %D%/turns.h \
 	%D%/agreement/attachments.c %D%/agreement/attachments.h \
 	%D%/agreement/check_schedule.c %D%/agreement/check_schedule.h \
+	%D%/agreement/check_sums.c %D%/agreement/check_sums.h \
 	%D%/agreement/means.c %D%/agreement/means.h \
 	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \
 	%D%/agreement/optimality.c %D%/agreement/optimality.h \
@@ -73,7 +75,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
 	%D%/protocol/summaries.c %D%/protocol/summaries.h \
 	%D%/protocol/synchronous_mode.c \
-	%D%/protocol/verdict.c %D%/protocol/verdict.h \
+	%D%/protocol/node_verdict.c %D%/protocol/node_verdict.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/protocol/ticks.c \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \

@@ -7,6 +7,7 @@
 #include "data/data_read.h"
 #include "privacy/site_consent.h"
 #include "swarm/description.h"
+#include "swarm/round_limit.h"
 
 #include <p2popt/unstable/masks.h>
 #include <p2popt/unstable/privacy.h>
@@ -122,6 +123,12 @@ write_constant_columns(FILE *out, const p2pi_scan *scan)
                     p2pi_profile_mention(profile, i).s);
 }
 
+static long long
+most_rounds(const p2pi_description *v, long long usual)
+{
+    return v->rounds != P2P_AUTO_INT ? v->rounds : usual;
+}
+
 static void
 write_masked(FILE *out, const p2pi_site *site)
 {
@@ -129,7 +136,7 @@ write_masked(FILE *out, const p2pi_site *site)
             "These numbers leave with masks, so that only their sums over all %zu sites can be read:\n"
             "  for each column: the number of values, their sum, their sum of squares, and the rows of each level\n"
             "  in each of at most %lld rounds: the loss, the gradient and the Hessian\n",
-            p2p_swarm_size(site->swarm), (long long)site->swarm->values.rounds);
+            p2p_swarm_size(site->swarm), most_rounds(&site->swarm->values, P2PI_MASKED_ROUNDS));
     write_validation(out, site);
     fputs(
         "The masks have these exceptions:\n"
@@ -151,7 +158,7 @@ write_unmasked(FILE *out, const p2pi_site *site, const char *why)
             "  the smoothness and the convexity of its loss\n"
             "  in each of at most %lld rounds: the vectors of the method %s, such as models, gradients or Hessians\n"
             "  its loss, its gradient in checks of the tolerance, and its loss and accuracy in the status\n",
-            why, (long long)v->rounds, v->method.s);
+            why, most_rounds(v, P2PI_CHECKED_ROUNDS), v->method.s);
     write_validation(out, site);
     fputs("A neighbour may compute rows of this site from these numbers.\n", out);
 }

@@ -15,21 +15,6 @@ has_local_convexity(const p2p_problem *problem)
     return problem->vt != NULL && problem->vt->least_hessian != NULL && problem->dim <= DENSE_MOST;
 }
 
-static int
-has_duality_gap(const p2p_problem *problem)
-{
-    return (problem->flags & P2P_PROBLEM_GAME) && problem->domain.bounded;
-}
-
-int
-p2pi_bound_exists(p2p_problem *problem)
-{
-    double smoothness, convexity;
-
-    return (problem->flags & P2P_PROBLEM_ZERO) || has_duality_gap(problem) || has_local_convexity(problem) ||
-           (p2p_problem_constants(problem, &smoothness, &convexity) == P2P_OK && convexity > 0);
-}
-
 /* The value may be outside the range of a float. */
 static double
 round_to_24_bits(double value)
@@ -99,21 +84,19 @@ value_at(p2p_problem *problem, p2p_view x)
 }
 
 p2p_status
-p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_vec g, p2pi_evidence *out)
+p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2pi_evidence *out)
 {
     p2p_status st;
 
     *out = (p2pi_evidence){ .weight = problem->weight, .radius = INFINITY };
     if (problem->flags & P2P_PROBLEM_ZERO) {
         out->spread = pow(p2p_vec_distance(own, x), 2);
-        p2p_vec_zero(g);
         return P2P_OK;
     }
-    if ((st = p2p_problem_constants(problem, &out->smoothness, &out->convexity)) != P2P_OK ||
-        (st = p2p_problem_grad(problem, x, NULL, 0, g)) != P2P_OK)
+    if ((st = p2p_problem_constants(problem, &out->smoothness, &out->convexity)) != P2P_OK)
         return st;
     out->value = value_at(problem, x);
-    out->rounding = rounding_of(p2p_view_of(g));
+    out->rounding = rounding_of(g);
     if (out->convexity == 0) {
         st = p2pi_convexity_near(problem, &x, out->smoothness / problem->weight, &out->convexity, &out->radius);
         out->convexity *= problem->weight;
@@ -137,6 +120,12 @@ p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view sum)
 
 /* ---- bounds */
 
+int
+p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *e)
+{
+    return (problem->flags & P2P_PROBLEM_ZERO) || (!(problem->flags & P2P_PROBLEM_GAME) && e->convexity > 0);
+}
+
 /* y = prox(x - step g) - x, and *change = psi(x + y) - psi(x). */
 static p2p_status
 proximal_step(p2p_problem *problem, p2p_view x, p2p_view g, double step, p2p_vec y, double *change)
@@ -158,14 +147,13 @@ proximal_step(p2p_problem *problem, p2p_view x, p2p_view g, double step, p2p_vec
 static p2p_status
 proximal_norm(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_evidence *e, p2p_vec y, double *norm)
 {
-    const int game = (problem->flags & P2P_PROBLEM_GAME) != 0;
-    const double c = (game ? e->smoothness : e->convexity) / e->weight;
+    const double c = e->convexity / e->weight;
     double change = 0;
     const p2p_status st = proximal_step(problem, x, g, 1 / c, y, &change);
     const double length = p2p_vec_norm2(p2p_view_of(y));
     const double decrease = -change - p2p_vec_dot(g, p2p_view_of(y)) - c / 2 * length * length;
 
-    *norm = (game ? 2 * c * length : fmax(sqrt(2 * c * fabs(decrease)), c * length)) + 2 * c * rounding_of(x);
+    *norm = fmax(sqrt(2 * c * fabs(decrease)), c * length) + 2 * c * rounding_of(x);
     return st;
 }
 
@@ -173,13 +161,21 @@ static double
 floor_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
 {
     const double mu = e->convexity / e->weight;
-    const double noise = (e->rounding + (isinf(e->smoothness) ? 0 : e->smoothness * rounding_of(x))) / e->weight;
+    const double noise =
+        (e->rounding + (isinf(e->smoothness) ? e->convexity : e->smoothness) * rounding_of(x)) / e->weight;
 
     if (problem->flags & P2P_PROBLEM_ZERO)
         return e->weight * pow(rounding_of(x), 2);
-    if (has_duality_gap(problem))
-        return noise * p2p_vec_norm2(x);
-    return problem->flags & P2P_PROBLEM_GAME ? noise / mu : noise * noise / (2 * mu);
+    return noise * noise / (2 * mu);
+}
+
+void
+p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bound)
+{
+    const double floor = pow(unit_roundoff(problem->type), 2) * first;
+
+    bound->floor = fmax(bound->floor, floor);
+    bound->goal = fmax(bound->goal, floor);
 }
 
 /* The rounding errors of a method add up, so its gradient may stall with a third of its digits above the floor. */
@@ -188,34 +184,25 @@ p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound)
 {
     const double margin = 1 / cbrt(unit_roundoff(problem->type));
 
-    return bound->error <= bound->floor * (problem->flags & P2P_PROBLEM_GAME ? margin : margin * margin);
+    return bound->error <= bound->floor * margin * margin;
 }
 
 p2p_status
-p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_vec sum, p2p_vec work, p2pi_bound *out)
+p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view g, p2p_vec work, p2pi_bound *out)
 {
-    const double mu = e->convexity / e->weight;
-    const p2p_view g = p2p_view_of(sum);
-    double norm;
+    const double mu = e->convexity / e->weight, floor = floor_at(problem, x, e);
+    double norm = p2p_vec_norm2(g);
     p2p_status st = P2P_OK;
 
-    *out = (p2pi_bound){ .error = problem->flags & P2P_PROBLEM_ZERO ? e->spread : NAN, .limit = INFINITY };
-    out->floor = floor_at(problem, x, e);
-    out->goal = out->floor;
-    if (!(problem->flags & (P2P_PROBLEM_ZERO | P2P_PROBLEM_GAME)) && isfinite(e->value))
+    *out = (p2pi_bound){ .error = e->spread, .limit = INFINITY, .floor = floor, .goal = floor };
+    if (problem->flags & P2P_PROBLEM_ZERO)
+        return P2P_OK;
+    if (isfinite(e->value))
         out->goal = unit_roundoff(x.type) * fabs(e->value) / e->weight;
-    p2p_vec_scale(sum, 1 / e->weight);
-    if (has_duality_gap(problem)) {
-        st = p2p_problem_duality_gap(problem, x, g, &out->error);
-        out->error = fabs(out->error) + 2 * e->rounding / e->weight * p2p_vec_norm2(x);
-    }
-    if (has_duality_gap(problem) || mu <= 0)
-        return st;
-    norm = p2p_vec_norm2(g);
     if (problem->flags & P2P_PROBLEM_PROX)
         st = proximal_norm(problem, x, g, e, work, &norm);
     norm += e->rounding / e->weight;
-    out->error = problem->flags & P2P_PROBLEM_GAME ? norm / mu : norm * norm / (2 * mu);
+    out->error = norm * norm / (2 * mu);
     out->limit = mu * e->radius * e->radius / 8;
     return st;
 }

@@ -6,10 +6,7 @@
  * f(x) - f* <= |g|^2 / (2 mu). If mu holds only in a ball around x, the bound holds if 2 |y - x| is below its radius:
  * no point on the surface is then better than x, so convexity puts the optimum inside.
  *
- * The error of a game on a bounded set is its duality gap. For other games, it is the distance to the solution. That is
- * at most |g| / mu, and with a set at most (2 L / mu) |x - prox(x - g/L)|.
- *
- * Sources: Nesterov, Introductory lectures on convex optimization, 2004, 2.1.3; Pang, Math. Oper. Res. 12(3), 1987.
+ * Source: Nesterov, Introductory lectures on convex optimization, 2004, 2.1.3.
  */
 #ifndef P2PI_BOUND_H
 #define P2PI_BOUND_H
@@ -30,20 +27,21 @@ typedef struct {
     double error; /* NaN: unknown */
     double limit; /* `error` is a bound only if it is at most this */
     double floor; /* the error that the rounding of x and of the gradients alone would give */
-    double goal;  /* machine precision: the rounding error of f. For a game or an average, it is the floor */
+    double goal;  /* machine precision: the rounding error of f. For an average, it is the floor */
 } p2pi_bound;
 
-/** Returns 0 if the problem has no bound at any point. */
-int p2pi_bound_exists(p2p_problem *problem);
-
-/** Compute the gradient g and the evidence of one node at x. `own` is its iterate. Errors of the problem. */
-p2p_status p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_vec g, p2pi_evidence *out);
+/** Compute the evidence of one node from its gradient g at x. `own` is its iterate. Errors of the problem. */
+p2p_status p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2pi_evidence *out);
 /** Add the evidence of other nodes. `sum` already includes their gradients. */
 void p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view sum);
 
-/** Compute the bound at a feasible x. `sum` has the sum of the gradients. It is overwritten, like `work`. */
-p2p_status p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *evidence, p2p_vec sum, p2p_vec work,
+/** Returns 1 for an average, and for a minimisation whose evidence shows a curvature. */
+int p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *evidence);
+/** Compute this bound at a feasible x, from the mean gradient g. Errors of the prox. */
+p2p_status p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *evidence, p2p_view g, p2p_vec work,
                          p2pi_bound *out);
+/** If x* and f* are 0, rounding sets no floor. Machine precision then refers to the first bound of the run. */
+void p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bound);
 /** Returns 1 if rounding can explain that the bound no longer falls. */
 int p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound);
 

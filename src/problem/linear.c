@@ -523,11 +523,11 @@ enum {
     }
 
 MEMBER(least_squares, "least-squares", "mean of (a'x - b)^2 / 2", "Legendre, 1805", plain_options, NULL,
-       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT | P2PI_PROBLEM_FLAT);
+       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT);
 MEMBER(ridge, "ridge", "least squares + lambda/2 |x|^2", "Hoerl, Kennard, Technometrics 1970", lambda_options, NULL,
        &p2pi_loss_squares, REGULAR_L2, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT);
 MEMBER(lasso, "lasso", "least squares + lambda |x|_1", "Tibshirani, JRSS B 1996", lasso_options, NULL,
-       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT | P2PI_PROBLEM_FLAT | P2PI_PROBLEM_L1);
+       &p2pi_loss_squares, REGULAR_NONE, 0, P2PI_IDENTITY_LINK, SMOOTH_FIT | P2PI_PROBLEM_L1);
 MEMBER(elastic_net, "elastic-net", "least squares + l1 |x|_1 + l2/2 |x|^2", "Zou, Hastie, JRSS B 2005",
        elastic_net_options, NULL, &p2pi_loss_squares, REGULAR_L2, 0, P2PI_IDENTITY_LINK,
        SMOOTH_FIT | P2PI_PROBLEM_L1);

@@ -20,6 +20,7 @@ libcore_la_SOURCES += \
 	%D%/prox.c %D%/prox.h %D%/prox_kernels.inc \
 	%D%/random_network.c %D%/random_network.h \
 	%D%/regression.c %D%/regression.h \
+	%D%/residual.c %D%/residual.h \
 	%D%/ridge.c %D%/ridge.h \
 	%D%/robust_ls.c \
 	%D%/rvfl.c \

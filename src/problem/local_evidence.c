@@ -62,13 +62,12 @@ p2pi_local_evidence(p2p_problem *problem, const double *mean, const double *x, d
     return out;
 }
 
-/* A solver of the program may lose some digits, so machine precision is 1e-12. */
 p2pi_bound
 p2pi_local_bound(const p2pi_evidence *evidence)
 {
     return (p2pi_bound){ .error = isfinite(evidence->spread) ? sqrt(evidence->spread) : NAN,
                          .limit = INFINITY,
-                         .goal = 1e-12 };
+                         .goal = 1e-6 };
 }
 
 p2p_status

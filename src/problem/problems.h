@@ -19,7 +19,6 @@ enum {
     P2PI_PROBLEM_EVENTS = 16,    /* its labels are two classes, although it is no classifier */
     P2PI_PROBLEM_SMOOTH = 32,    /* f is convex, and its Hessian is continuous and bounded */
     P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
-    P2PI_PROBLEM_FLAT = 128,     /* f has no penalty that could make it strongly convex */
     P2PI_PROBLEM_FIT = 256,      /* Newton's method fits it from sums over the sites */
     P2PI_PROBLEM_L1 = 512        /* its penalty has the norm |x|_1 */
 };

@@ -102,6 +102,12 @@ p2pi_prox_allows_bounds(const p2pi_prox *self)
 }
 
 int
+p2pi_prox_is_separable(const p2pi_prox *self)
+{
+    return p2pi_prox_allows_bounds(self) || self->kind == BOX || self->kind == ORTHANT;
+}
+
+int
 p2pi_prox_is_bounded(const p2pi_prox *self)
 {
     return self->kind == BOX || self->kind == BALL || self->kind == L1_BALL || self->kind == SIMPLEX;

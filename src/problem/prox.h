@@ -33,6 +33,8 @@ double p2pi_prox_value(const p2pi_prox *self, p2p_view x);
 int p2pi_prox_is_free(const p2pi_prox *self);
 /** Whether r is finite and a sum over the entries, so that its prox may be clipped to bounds. */
 int p2pi_prox_allows_bounds(const p2pi_prox *self);
+/** Whether r is a sum over the entries, so that each entry may have its own step size. */
+int p2pi_prox_is_separable(const p2pi_prox *self);
 /** Whether r is that of a bounded set, which prox_lowest needs. */
 int p2pi_prox_is_bounded(const p2pi_prox *self);
 /** The least g'w over the points w of a bounded set. */

@@ -33,6 +33,7 @@ struct p2p_monitor {
     p2pi_share_table *shares;
     double *mean;
     p2p_end end;
+    p2p_verdict verdict; /* of the same report as `end` */
     p2p_round_figures last;
 };
 
@@ -61,7 +62,8 @@ unmeasured(const p2p_monitor *self)
                                 .residual = NAN,
                                 .accuracy = NAN,
                                 .validation_value = NAN,
-                                .validation_accuracy = NAN };
+                                .validation_accuracy = NAN,
+                                .verdict = { .figure = NAN, .tolerance = NAN, .duality_gap = NAN } };
 }
 
 static p2p_status
@@ -264,6 +266,7 @@ add_report(p2p_monitor *self, open_round *round, const p2p_report *report)
     sums->personal_value += report->personal_value;
     sums->absent += report->absent;
     sums->resumed = report->resumed;
+    sums->verdict = report->verdict;
     sums->seconds = fmax(sums->seconds, report->seconds);
     sums->residual = fmax(sums->residual, report->residual); /* NaN counts as nothing */
 }
@@ -289,6 +292,17 @@ finish(p2p_monitor *self, const p2p_report *report)
     leave(self, report->rank, self->ended);
     self->finished++;
     self->end = report->end;
+    self->verdict = report->verdict;
+}
+
+static void
+take_verdict(p2p_monitor *self)
+{
+    p2p_round_figures *f = &self->last;
+
+    f->verdict = self->verdict;
+    if (self->config.objective != NULL && self->end == P2P_END_ROUNDS)
+        f->verdict.no_better = p2pi_objective_is_like_start(self->config.objective, f->value, f->gap);
 }
 
 static void
@@ -308,6 +322,8 @@ take_report(p2p_monitor *self, const p2p_report *report)
             finish(self, report);
     }
     close_whole_rounds(self);
+    if (self->going == 0 && self->finished > 0)
+        take_verdict(self);
 }
 
 p2p_status

@@ -321,3 +321,21 @@ p2pi_objective_gap(p2p_objective *self, const double *x, double value)
         return p2pi_mean_residual(f, x, &gap, self->g, self->work) == P2P_OK ? gap : NAN;
     }
 }
+
+int
+p2pi_objective_is_like_start(p2p_objective *self, double value, double gap)
+{
+    p2p_problem *first = self->mean.count > 0 ? self->mean.parts[0] : NULL;
+    double *x = first != NULL && !p2pi_problem_starts_apart(first) ? calloc(self->mean.dim, sizeof *x) : NULL;
+    double before = NAN;
+    int is_like = 0;
+
+    if (x != NULL && p2p_problem_start(first, (p2p_vec){ x, self->mean.dim, P2P_F64 }) == P2P_OK) {
+        if (p2p_problem_flags(first) & P2P_PROBLEM_GAME)
+            is_like = gap >= p2pi_objective_gap(self, x, NAN);
+        else
+            is_like = p2p_objective_value(self, x, &before) == P2P_OK && value >= before;
+    }
+    free(x);
+    return is_like;
+}

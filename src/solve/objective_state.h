@@ -22,5 +22,7 @@ struct p2p_objective {
 
 /** The measure of p2p_objective_gap_kind at x, or NaN. value: p2p_objective_value at x. */
 double p2pi_objective_gap(p2p_objective *self, const double *x, double value);
+/** Returns 1 if a point with this value and this measure is no better than x_0 of the problem. 0 if that is unknown. */
+int p2pi_objective_is_like_start(p2p_objective *self, double value, double gap);
 
 #endif

@@ -79,10 +79,10 @@ static const p2p_option keys[] = {
       "form of the references and dual vectors of choco and cold", offsetof(p2pi_description, state) },
     { "seed", P2P_OPT_INT, "1", "0", "9223372036854775807",
       "seed of all random numbers. The same seed repeats the run", offsetof(p2pi_description, seed) },
-    { "rounds", P2P_OPT_INT, "1000", "1", "4000000000", "maximum number of rounds",
-      offsetof(p2pi_description, rounds) },
-    { "tolerance", P2P_OPT_REAL, "0", "0", NULL,
-      "end when a proven bound on f - f* is at most this; auto: at machine precision; 0: never",
+    { "rounds", P2P_OPT_INT, "auto", "1", "4000000000",
+      "maximum number of rounds; auto: 100000 if checks end the run, else 1000", offsetof(p2pi_description, rounds) },
+    { "tolerance", P2P_OPT_REAL, "auto", "0", NULL,
+      "end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number",
       offsetof(p2pi_description, tolerance) },
     { "patience", P2P_OPT_TEXT, "never", NULL, NULL,
       "time after which a round continues without late neighbours; auto: 1.5 usual rounds",
@@ -142,15 +142,13 @@ static p2p_status
 store(p2p_swarm *self, size_t i, const char *value)
 {
     const int is_spec = spec_of(&self->values, &keys[i]) != NULL;
-    p2p_option key = keys[i];
+    const p2p_option key = keys[i];
     double patience;
     p2p_spec spec;
     p2p_status st = is_spec ? p2p_spec_parse(key.key, value, &spec) : P2P_OK;
 
     if (strcmp(key.key, "patience") == 0 && (st = read_patience(value, &patience)) == P2P_OK)
         self->values.patience_seconds = patience;
-    if (strcmp(key.key, "tolerance") == 0)
-        key.value = "auto"; /* the parser accepts this word only as a default */
     if (st != P2P_OK ||
         (st = p2pi_option_set("description", "swarm", &key, p2pi_span_of(value), &self->values)) != P2P_OK)
         return st;
@@ -312,15 +310,17 @@ follow_defaults(p2p_swarm *self)
     return compare_compressors(v, usual.s);
 }
 
-/* By default, a run has at least a hundred reports. */
+/* By default, a run with a number of rounds does all of them, and has at least a hundred reports. */
 static p2p_status
 follow_rounds(p2p_swarm *self)
 {
-    const int64_t every = self->values.rounds / 100;
-    char text[32];
+    const int64_t rounds = self->values.rounds, every = rounds / 100;
+    const p2p_status st = follow(self, "tolerance", rounds == P2P_AUTO_INT ? "" : "0");
+    char text[32] = "";
 
-    snprintf(text, sizeof text, "%d", (int)fmax(1, fmin((double)every, 100)));
-    return follow(self, "report-every", text);
+    if (rounds != P2P_AUTO_INT)
+        snprintf(text, sizeof text, "%d", (int)fmax(1, fmin((double)every, 100)));
+    return st == P2P_OK ? follow(self, "report-every", text) : st;
 }
 
 /* A description stores local-sgd for fedavg, so that all nodes compare the same name. A registered method keeps its name. */

@@ -65,14 +65,14 @@ ended() {
 sed -e 's/^rounds:.*/rounds: 20/' -e 's/^tolerance:.*/tolerance: 1e-12/' swarm.yaml >short.yaml
 grep -q '^tolerance: 1e-12$' short.yaml || exit 99
 missed() {
-    ended && is "$status" 1 status && said 0.out "all rounds done after round 20" "tolerance NOT met"
+    ended && is "$status" 1 status && said 0.out "all rounds done after round 20" "not converged"
 }
 check "a tolerance that is not met is exit status 1" missed
 managed() {
     NOTIFY_SOCKET=$work/nobody && export NOTIFY_SOCKET
     ended
     unset NOTIFY_SOCKET
-    is "$status" 1 status && said 0.out "tolerance NOT met"
+    is "$status" 1 status && said 0.out "not converged"
 }
 check "under a service manager it is 1, too" managed
 unconfirmed() {
@@ -80,9 +80,9 @@ unconfirmed() {
     node 1 --swarm flat.yaml
     node 0 --swarm flat.yaml
     ends $pid 60
-    is "$status" 1 status && said 0.out "all rounds done, suboptimality unknown" && said 0.log "cannot check the tolerance"
+    is "$status" 1 status && said 0.out "not converged: no check has given a figure" && said 0.log "cannot check the tolerance"
 }
-check "without strong convexity, a node does not claim the tolerance" unconfirmed
+check "without convexity, a node does not claim the tolerance" unconfirmed
 sed -i 's/^tolerance:.*/tolerance: 0/' short.yaml
 
 full() {

@@ -45,7 +45,7 @@ to_tolerance() {
 check "a swarm of processes agrees that it met the tolerance" to_tolerance
 missed() {
     "$P2POPT" run $same --rounds 5 --tolerance 1e-8 --transport sim >missed.out
-    is $? 1 status && said missed.out "optimum NOT reached"
+    is $? 1 status && said missed.out "not converged"
 }
 check "a tolerance that is not met is exit status 1" missed
 

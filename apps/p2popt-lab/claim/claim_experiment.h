@@ -14,7 +14,7 @@ typedef enum { CLAIM_NO_FAVOUR, CLAIM_BETTER_TUNING, CLAIM_MORE_ROUNDS } claim_f
 
 /** The test of an inequality over the seeds. */
 typedef struct {
-    p2p_verdict result; /* P2P_BETTER: it holds. P2P_WORSE: it fails */
+    p2p_ranking result; /* P2P_BETTER: it holds. P2P_WORSE: it fails */
     claim_favour doubt; /* it is undecided only because this favour changes it */
     p2p_median left, right;
     size_t holding; /* seeds for which it is true */

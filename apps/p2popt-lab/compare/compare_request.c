@@ -172,5 +172,5 @@ compare_request_read(compare_request *self, const command *cmd, p2p_swarm *swarm
         m->compressor = m->compressor != NULL ? m->compressor : r.shared.compressor;
         m->aggregator = m->aggregator != NULL ? m->aggregator : r.shared.aggregator;
     }
-    self->rounds = strtoul(p2p_swarm_get(swarm, "rounds"), NULL, 10);
+    self->rounds = swarm_arguments_rounds(swarm);
 }

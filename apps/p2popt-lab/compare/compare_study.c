@@ -208,15 +208,18 @@ try_control(compare_study *self, double nodes)
 
 /* ---- the study */
 
-/* The default of p2popt run depends on the clock, and is too coarse for the first passage of a limit. */
+/*
+ * All methods get the same number of rounds. The reports of p2popt run depend on the clock, and are too coarse for the
+ * first passage of a limit.
+ */
 static void
-choose_reports(char *out, size_t capacity, const compare_study *self)
+choose_rounds(char *out, size_t capacity, const compare_study *self)
 {
     const unsigned long every = self->request->rounds / (self->measure.reading == MEASURE_WHEN ? 1000 : 100);
+    const size_t used = (size_t)snprintf(out, capacity, WORD "--rounds" WORD "%lu", self->request->rounds);
 
-    out[0] = '\0';
     if (compare_request_get(self->request, "report-every") == NULL)
-        snprintf(out, capacity, WORD "--report-every" WORD "%lu", every > 0 ? every : 1);
+        snprintf(out + used, capacity - used, WORD "--report-every" WORD "%lu", every > 0 ? every : 1);
 }
 
 p2p_status
@@ -232,7 +235,7 @@ compare_study_run(compare_study *self, const compare_request *request)
     if ((st = add_methods(self, ONE_ROUND)) != P2P_OK || (st = run_pilot(self, 0, &pilot)) != P2P_OK ||
         (st = choose_measure(self, pilot)) != P2P_OK)
         return st;
-    choose_reports(reports, sizeof reports, self);
+    choose_rounds(reports, sizeof reports, self);
     if ((st = add_methods(self, reports)) != P2P_OK ||
         (st = try_control(self, trial_final(pilot, "nodes"))) != P2P_OK)
         return st;

@@ -14,7 +14,7 @@ typedef struct {
     const char *name;     /* long option, without the dashes. option_names.c has its short form */
     int code;             /* result of command_next_option; above 0 */
     const char *argument; /* such as "N" or "auto|none|FILE"; "[NAME]": optional; NULL: none */
-    const char *help;     /* ends with the default in brackets */
+    const char *help;     /* ends with the default in brackets. NULL: internal, so not in help and completions */
 } command_option;
 
 /* clang-format off */

@@ -121,7 +121,7 @@ offer_options(const command *self)
     char word[WORD_SIZE];
 
     for (size_t i = 0; (row = command_row(self, i)) != NULL; i++)
-        if (!command_row_is_group(row)) {
+        if (!command_row_is_group(row) && row->help != NULL) {
             snprintf(word, sizeof word, "--%s", row->name);
             offer_text(word, row->help);
         }

@@ -86,7 +86,7 @@ print_group(const command *self, const char *title)
     for (size_t i = 0; (row = command_row(self, i)) != NULL; i++) {
         if (command_row_is_group(row))
             inside = strcmp(row->help, title) == 0;
-        if (command_row_is_group(row) || !inside)
+        if (command_row_is_group(row) || !inside || row->help == NULL)
             continue;
         if (printed++ == 0)
             print_heading(stdout, title);

@@ -15,9 +15,10 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
     { "method", OPTION_METHOD, "METHOD", "the algorithm; auto also chooses topology and compressor, unless given [auto]" }, \
     SWARM_KEY("compressor", "COMPRESSOR", "compression of the messages; auto: chosen with the method [auto]"), \
     SWARM_KEY("topology", "TOPOLOGY", "communication graph, or file:PATH [chosen by --method auto, else ring]"), \
-    SWARM_KEY("rounds", NULL, "maximum number of rounds [chosen by --method auto, else 1000]"), \
-    SWARM_KEY("tolerance", "X|auto", "end when a proven bound on f - f* is at most this; auto: at machine precision; " \
-                                     "0: never [chosen by --method auto, else 0]"), \
+    SWARM_KEY("rounds", "N|auto", "number of rounds, or their limit with --tolerance; auto: 100000 at most for an " \
+                                  "exact method, else 1000 [auto]"), \
+    SWARM_KEY("tolerance", "X|auto", "end at this bound on f - f*, or else at this relative residual; 0: never " \
+                                     "[auto; 0 with --rounds]"), \
     OPTION_GROUP(GROUP_DATA), \
     CHOSEN_KEY("batch", "chooses 16 for neural networks"), \
     OPTION_GROUP(GROUP_FAILURES), \

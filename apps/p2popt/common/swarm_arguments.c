@@ -178,6 +178,14 @@ swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char 
     given[opt - FIRST_KEY] = strcmp(argument, "auto") != 0;
 }
 
+uint32_t
+swarm_arguments_rounds(const p2p_swarm *swarm)
+{
+    const char *rounds = p2p_swarm_get(swarm, "rounds");
+
+    return strcmp(rounds, "auto") != 0 ? (uint32_t)strtoul(rounds, NULL, 10) : 1000;
+}
+
 int
 swarm_arguments_given(const char *key)
 {

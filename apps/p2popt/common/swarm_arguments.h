@@ -36,5 +36,7 @@ void swarm_arguments_check(const command *self, const p2p_swarm *swarm);
 int swarm_arguments_given(const char *key);
 /** Returns the keys that the user has given, and a further one unless it is NULL. NULL ends the list. */
 const char *const *swarm_arguments_all_given(const char *further);
+/** Returns the key rounds as a number. For auto, it is that of a run without checks. */
+uint32_t swarm_arguments_rounds(const p2p_swarm *swarm);
 
 #endif

@@ -180,8 +180,9 @@ on_report(void *user, const p2p_report *r)
     if (!isnan(r->value))
         fprintf(stderr, "  local value %.3g", r->value);
     progress_print_quality(stderr, r->accuracy, r->validation_value, r->validation_accuracy);
-    if (!isnan(r->residual))
-        fprintf(stderr, "  bound %.2e", r->residual);
+    if (r->verdict.measure != P2P_MEASURE_NONE)
+        fprintf(stderr, "  %s %.2e", r->verdict.measure == P2P_MEASURE_BOUND ? "bound" : "residual",
+                r->verdict.figure);
     fprintf(stderr, "  %s sent  %zu of %zu neighbours  %s\n", p2p_quantity_format(P2P_SIZE, (double)r->bytes_out).s,
             r->neighbours - r->absent, r->neighbours, p2p_quantity_format(P2P_TIME, r->seconds).s);
 }

@@ -238,7 +238,7 @@ node_health_metrics(p2p_node *node, size_t *len)
         print_seconds(out, &h);
         print_neighbours(out, neighbours, h.neighbours);
         gauge(out, "consensus_distance", "Root mean square distance to the neighbours.", h.consensus);
-        gauge(out, "residual", "Bound on f - f* from the last optimality check.", h.residual);
+        gauge(out, "residual", "Bound on f - f*, or relative residual, from the last optimality check.", h.residual);
         gauge(out, "value", "The node's own function at its iterate, in its last report.", h.value);
         gauge(out, "accuracy", "Fraction of the node's samples that are classified correctly.", h.accuracy);
         gauge(out, "validation_value", "Loss on the samples that are held out.", h.validation_value);

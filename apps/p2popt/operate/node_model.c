@@ -79,7 +79,7 @@ model_of(const node_outcome *o, const solved *s)
                               .swarm = o->swarm,
                               .value = estimated ? o->estimate.value : o->last->objective,
                               .value_is_estimate = estimated,
-                              .bound = o->last->end == P2P_END_TOLERANCE ? o->last->residual : 0,
+                              .bound = model_output_bound(o->last->end, &o->last->verdict),
                               .tolerance = strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL),
                               .reached = model_output_reached(o->reached),
                               .rounds = o->round,
@@ -155,7 +155,7 @@ node_model_saved_estimate(p2p_node *node, const p2p_report *last)
 void
 node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint32_t round, const p2p_report *last)
 {
-    kept_estimate kept = { last->value, strtod(p2p_swarm_get(swarm, "rounds"), NULL) };
+    kept_estimate kept = { last->value, p2p_node_verdict(node).limit };
     const p2p_topology *topology;
 
     if (!isnan(self->value) || !isfinite(kept.value) || p2p_swarm_tolerated(swarm) > 0 ||

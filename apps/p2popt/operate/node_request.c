@@ -33,11 +33,11 @@ const command_option node_options[] = {
     { "log", OPTION_NODE_LOG, "FILE", "log file instead of standard error; SIGHUP reopens it" },
     { "log-level", OPTION_NODE_LOG_LEVEL, "error|warning|notice|debug",
       "least important messages in the log [notice]" },
-    OPTION_GROUP("Set by p2popt run"),
-    { "listen-fd", OPTION_NODE_LISTEN_FD, "N", "descriptor of a listening socket to use" },
-    { "report-fd", OPTION_NODE_REPORT_FD, "N", "descriptor of a pipe for binary reports" },
-    { "report-health", OPTION_NODE_REPORT_HEALTH, NULL, "also write health records to that pipe" },
-    { "kill-after", OPTION_NODE_KILL_AFTER, "ROUND", "end by SIGKILL after this round" },
+    /* p2popt run gives these to its nodes. */
+    { "listen-fd", OPTION_NODE_LISTEN_FD, "N", NULL },
+    { "report-fd", OPTION_NODE_REPORT_FD, "N", NULL },
+    { "report-health", OPTION_NODE_REPORT_HEALTH, NULL, NULL },
+    { "kill-after", OPTION_NODE_KILL_AFTER, "ROUND", NULL },
     { NULL, 0, NULL, NULL },
 };
 

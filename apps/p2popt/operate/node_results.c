@@ -18,13 +18,14 @@ node_reached(p2p_node *node, const p2p_swarm *swarm)
 {
     if (p2p_node_end(node) == P2P_END_TOLERANCE)
         return 1;
-    return node_has_tolerance(swarm) ? 0 : -1;
+    return node_has_tolerance(swarm) || p2p_node_verdict(node).outcome == P2P_NOT_CONVERGED ? 0 : -1;
 }
 
 void
 node_print_json(const node_outcome *o, uint32_t rank)
 {
     const p2p_report *r = o->last;
+    const p2p_verdict verdict = p2p_node_verdict(o->node);
     json_t *object = json_pack(
         "{s:I, s:s, s:I, s:o, s:o, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
         run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "reached",
@@ -33,6 +34,7 @@ node_print_json(const node_outcome *o, uint32_t rank)
         "failed_sites", failed_sites_json(o->failed), "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
 
     json_object_set_new(object, "bytes_out", json_integer((json_int_t)r->bytes_out));
+    json_object_set_new(object, "verdict", run_verdict_json(&verdict));
     site_shares_add_json(&o->shares, object);
     site_work_add_json(site_work_of(r), object);
     site_waits_add_json(r->waiting, object);
@@ -45,15 +47,18 @@ node_print_summary(const node_outcome *o)
     static const char *const ends[] = { "",        "all rounds done", "tolerance reached",
                                         "stopped", "failed",          "left the swarm" };
     const p2p_end end = p2p_node_end(o->node);
+    const p2p_verdict verdict = p2p_node_verdict(o->node);
+    const int is_proven = end == P2P_END_TOLERANCE && verdict.measure != P2P_MEASURE_RESIDUAL;
 
-    printf("%s%s after round %u: %s sent, %s",
-           end == P2P_END_TOLERANCE && !node_has_tolerance(o->swarm) ? "machine precision reached" : ends[end],
-           o->reached == 0 && o->last->checked == 0 ? ", suboptimality unknown," : "", (unsigned)o->last->round,
-           p2p_quantity_format(P2P_SIZE, (double)o->last->bytes_out).s,
+    printf("%s after round %u: %s sent, %s",
+           is_proven && !node_has_tolerance(o->swarm) ? "machine precision reached" : ends[end],
+           (unsigned)o->last->round, p2p_quantity_format(P2P_SIZE, (double)o->last->bytes_out).s,
            p2p_quantity_format(P2P_TIME, o->last->seconds).s);
-    if (o->last->checked > 0)
-        printf("; bound %.3g for the data of %zu nodes", o->last->residual, o->last->checked);
-    puts(o->reached == 0 ? "; tolerance NOT met" : "");
+    if (verdict.measure == P2P_MEASURE_BOUND)
+        printf("; bound %.3g for the data of %zu nodes", verdict.figure, o->last->checked);
+    if (!is_proven)
+        printf("%s%s", verdict.measure == P2P_MEASURE_NONE ? "; " : "\n", p2p_verdict_text(&verdict).s);
+    putchar('\n');
     site_work_print(site_work_of(o->last), o->swarm, o->last->rank);
     site_waits_print(o->last->waiting, "this node", p2p_swarm_label(o->swarm, o->last->waiting.slowest).s);
     site_shares_print(&o->shares, stdout);

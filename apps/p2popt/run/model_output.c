@@ -15,6 +15,12 @@ model_file(const char *path)
                                                                                                             : path;
 }
 
+double
+model_output_bound(p2p_end end, const p2p_verdict *verdict)
+{
+    return end == P2P_END_TOLERANCE && verdict->measure == P2P_MEASURE_BOUND ? verdict->figure : 0;
+}
+
 p2p_tolerance_state
 model_output_reached(int reached)
 {

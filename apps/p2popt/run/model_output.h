@@ -12,6 +12,8 @@ typedef struct {
     const failed_sites *failed; /* may be NULL */
 } model_output;
 
+/** Returns the member `bound` of p2p_training. */
+double model_output_bound(p2p_end end, const p2p_verdict *verdict);
 /** reached: 1 or 0; -1 if there is no tolerance. */
 p2p_tolerance_state model_output_reached(int reached);
 

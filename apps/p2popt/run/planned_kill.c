@@ -28,7 +28,7 @@ planned_kill_check(planned_kill self, const p2p_swarm *swarm, size_t nodes)
         return p2p_fail(P2P_EINVAL, "--kill: the swarm has 1 node: expected at least 2");
     if (self.rank >= nodes)
         return p2p_fail(P2P_EINVAL, "--kill: node %zu: expected 0 to %zu", self.rank, nodes - 1);
-    if (self.round >= strtoul(rounds, NULL, 10))
+    if (strcmp(rounds, "auto") != 0 && self.round >= strtoul(rounds, NULL, 10))
         return p2p_fail(P2P_EINVAL, "--kill: round %u: expected less than --rounds %s", (unsigned)self.round, rounds);
     return P2P_OK;
 }

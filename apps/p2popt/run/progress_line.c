@@ -21,9 +21,7 @@ tolerance_of(const p2p_swarm *swarm)
 void
 progress_line_begin(progress_line *self, const p2p_swarm *swarm)
 {
-    const uint32_t rounds = (uint32_t)strtoul(p2p_swarm_get(swarm, "rounds"), NULL, 10);
-
-    *self = (progress_line){ .estimate = time_estimate_of(rounds, tolerance_of(swarm)), .starting = 1 };
+    *self = (progress_line){ .estimate = time_estimate_of(0, tolerance_of(swarm)), .starting = 1 };
     progress_begin("waiting for the first report");
 }
 
@@ -67,7 +65,7 @@ describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
     if (!isnan(left))
         fprintf(out, "  ETA %s", p2p_quantity_format(P2P_TIME, ceil(left)).s);
     progress_print_quality(out, f->accuracy, f->validation_value, f->validation_accuracy);
-    print_number(out, "bound", f->residual);
+    print_number(out, f->verdict.measure == P2P_MEASURE_BOUND ? "bound" : "residual", f->verdict.figure);
     print_number(out, "consensus", f->consensus_distance);
     fprintf(out, "  %s sent per node", p2p_quantity_format(P2P_SIZE, f->bytes).s);
     if (!isnan(round_time))
@@ -82,6 +80,9 @@ progress_line_show(progress_line *self, const p2p_round_figures *f)
 
     if (self->starting)
         progress_line_end(self);
+    self->estimate.rounds = f->verdict.limit;
+    if (f->verdict.outcome == P2P_APPROXIMATE || f->verdict.tolerance > 0)
+        self->estimate.tolerance = fmax(f->verdict.tolerance, 0);
     time_estimate_add(&self->estimate, f, monotonic_seconds());
     if ((out = fmemopen(line, sizeof line - 1, "w")) == NULL)
         return;

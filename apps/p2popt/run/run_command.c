@@ -227,7 +227,7 @@ open_monitor(local_run *run)
 static void
 spare_reports(const local_run *run)
 {
-    const uint32_t rounds = (uint32_t)strtoul(p2p_swarm_get(run->swarm, "rounds"), NULL, 10),
+    const uint32_t rounds = swarm_arguments_rounds(run->swarm),
                    every = (uint32_t)strtoul(p2p_swarm_get(run->swarm, "report-every"), NULL, 10);
     double *x = calloc(p2p_objective_dim(run->objective), sizeof *x), value;
     const double begun = monotonic_seconds();

@@ -27,7 +27,7 @@ model_of(const local_run *run, const run_outcome *o, const double *x)
                                     .data = p2p_swarm_get(run->swarm, "data"),
                                     .nodes = run->nodes,
                                     .value = o->last.value,
-                                    .bound = o->end == P2P_END_TOLERANCE ? o->last.residual : 0,
+                                    .bound = model_output_bound(o->end, &o->last.verdict),
                                     .tolerance = strtod(p2p_swarm_get(run->swarm, "tolerance"), NULL),
                                     .reached = model_output_reached(run_reached(o)),
                                     .rounds = o->last.round,
@@ -245,9 +245,9 @@ report_solution(local_run *run, double seconds, double *x)
         measure_again(run, &outcome, x);
     is_written(run, p2p_objective_fit(run->objective, x, &run->fit));
     outcome.output = run->request.output != NULL && write_results(run, &outcome, x) ? run->request.output : NULL;
-    if (run->request.saving.resume && outcome.last.resumed >= strtoul(p2p_swarm_get(run->swarm, "rounds"), NULL, 10))
-        fprintf(stderr, "p2popt run: nothing left to do: the checkpoints are from round %u, and --rounds is %s\n",
-                (unsigned)outcome.last.resumed, p2p_swarm_get(run->swarm, "rounds"));
+    if (run->request.saving.resume && outcome.last.resumed >= outcome.last.verdict.limit)
+        fprintf(stderr, "p2popt run: nothing left to do: the checkpoints are from round %u, and --rounds is %u\n",
+                (unsigned)outcome.last.resumed, (unsigned)outcome.last.verdict.limit);
     outcome.accuracy = p2p_objective_accuracy(run->objective, x);
     if (isnan(outcome.accuracy) && run->request.table.choice.path != NULL && !run->request.json)
         outcome.fit = fit_of(run, x);

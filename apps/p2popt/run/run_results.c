@@ -36,15 +36,42 @@ rounding_of(const run_outcome *o)
 int
 run_reached(const run_outcome *o)
 {
+    const p2p_verdict *verdict = &o->last.verdict;
     double tolerance = tolerance_of(o);
 
-    if (tolerance <= 0) /* only the tolerance auto can have ended the run */
-        return o->end == P2P_END_TOLERANCE ? 1 : -1;
+    if (o->end == P2P_END_TOLERANCE && (tolerance <= 0 || verdict->measure == P2P_MEASURE_RESIDUAL))
+        return 1;
+    if (tolerance <= 0)
+        return verdict->outcome == P2P_NOT_CONVERGED ? 0 : -1;
+    if (o->measure != P2P_GAP_SUBOPTIMALITY && verdict->measure == P2P_MEASURE_RESIDUAL)
+        return 0;
     /* The rounding errors of a large f must not refute the bound of the nodes. */
     if (o->end == P2P_END_TOLERANCE)
         tolerance += rounding_of(o);
     /* Far below zero the optimum that was given is none. */
     return isnan(o->last.gap) ? o->end == P2P_END_TOLERANCE : fabs(o->last.gap) <= tolerance;
+}
+
+/* The true error decides on a tolerance for f - f*, because the tool knows more than the nodes. */
+static p2p_verdict
+verdict_of(const run_outcome *o)
+{
+    p2p_verdict verdict = o->last.verdict;
+
+    if (run_reached(o) >= 0)
+        verdict.outcome = run_reached(o) ? P2P_CONVERGED : P2P_NOT_CONVERGED;
+    return verdict;
+}
+
+json_t *
+run_verdict_json(const p2p_verdict *v)
+{
+    static const char *const measures[] = { NULL, "bound", "residual" };
+
+    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:b}", "outcome", p2p_outcome_name(v->outcome), "measure",
+                     measures[v->measure], "figure", json_number(v->figure), "tolerance", json_number(v->tolerance),
+                     "duality_gap", json_number(v->duality_gap), "layer",
+                     v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better);
 }
 
 static void
@@ -159,6 +186,7 @@ run_print_json(const run_outcome *o)
                                         "problem", "data",       "shard",    "dtype",  "security" };
     const p2p_round_figures *f = &o->last;
     json_t *object = json_object();
+    const p2p_verdict verdict = verdict_of(o);
     int reached = run_reached(o);
 
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
@@ -198,6 +226,7 @@ run_print_json(const run_outcome *o)
     json_object_set_new(object, "round_seconds", times_object(&o->times));
     json_object_set_new(object, "tolerance", json_number(tolerance_of(o)));
     json_object_set_new(object, "reached", reached < 0 ? json_null() : json_boolean(reached));
+    json_object_set_new(object, "verdict", run_verdict_json(&verdict));
     json_print(object, JSON_INDENT(2));
 }
 
@@ -232,15 +261,15 @@ print_settings(const run_outcome *o)
 }
 
 static void
-print_verdict(const run_outcome *o)
+print_error(const run_outcome *o, const p2p_verdict *verdict)
 {
     const p2p_round_figures *f = &o->last;
-    int reached = run_reached(o);
 
-    if (reached >= 0)
-        printf("%s%s %s:%s ", terminal_colour(stdout, reached ? STYLE_GOOD : STYLE_ERROR),
-               o->measure == P2P_GAP_SUBOPTIMALITY ? "optimum" : "solution", reached ? "reached" : "NOT reached",
-               terminal_colour(stdout, STYLE_PLAIN));
+    if (verdict->outcome == P2P_CONVERGED)
+        printf("%s%s reached:%s ", terminal_colour(stdout, STYLE_GOOD),
+               o->measure == P2P_GAP_SUBOPTIMALITY ? "optimum" : "solution", terminal_colour(stdout, STYLE_PLAIN));
+    if (verdict->outcome == P2P_NOT_CONVERGED)
+        printf("%snot converged:%s ", terminal_colour(stdout, STYLE_ERROR), terminal_colour(stdout, STYLE_PLAIN));
     if (!isnan(f->gap))
         printf("%s = %.3g", measure_text(o->measure), f->gap < 0 && -f->gap <= rounding_of(o) ? 0 : f->gap);
     else if (!isnan(f->value))
@@ -249,18 +278,32 @@ print_verdict(const run_outcome *o)
         printf("value unknown");
     printf(" after %u rounds", (unsigned)f->round);
     if (o->end == P2P_END_STOPPED)
-        puts(" (stopped)");
-    else
-        puts(reached > 0 && tolerance_of(o) <= 0 ? " (machine precision)" : "");
-    if (tolerance_of(o) > 0)
+        printf(" (stopped)");
+    if (verdict->outcome < P2P_CONVERGED)
+        printf(" (%s)", p2p_outcome_name(verdict->outcome));
+    else if (verdict->outcome == P2P_CONVERGED && tolerance_of(o) <= 0 && verdict->measure != P2P_MEASURE_RESIDUAL)
+        printf(" (machine precision)");
+    putchar('\n');
+}
+
+static void
+print_verdict(const run_outcome *o)
+{
+    const p2p_verdict verdict = verdict_of(o);
+
+    print_error(o, &verdict);
+    if (verdict.measure == P2P_MEASURE_RESIDUAL)
+        terminal_line(stdout, "%s", p2p_verdict_text(&verdict).s);
+    else if (tolerance_of(o) > 0)
         printf("tolerance %.3g, ", tolerance_of(o));
-    if (!isnan(f->residual))
-        printf("%s %.3g, ", o->end == P2P_END_TOLERANCE ? "bound" : "last bound", f->residual);
-    printf("consensus distance %.3g\n", f->consensus_distance);
-    if (strcmp(p2p_swarm_get(o->swarm, "tolerance"), "auto") == 0 && o->end == P2P_END_ROUNDS)
-        printf("all rounds done before a bound has shown machine precision\n");
-    if (reached == 0 && o->end == P2P_END_ROUNDS && isnan(f->gap) && isnan(f->residual))
-        printf("all rounds done, suboptimality unknown\n");
+    if (verdict.measure == P2P_MEASURE_BOUND)
+        printf("%s %.3g, ", o->end == P2P_END_TOLERANCE ? "bound" : "last bound", verdict.figure);
+    printf("consensus distance %.3g\n", o->last.consensus_distance);
+    if (verdict.outcome == P2P_NOT_CONVERGED && o->end == P2P_END_ROUNDS && isnan(o->last.gap) &&
+        verdict.measure == P2P_MEASURE_NONE)
+        puts("all rounds done, suboptimality unknown");
+    if (verdict.no_better && verdict.measure != P2P_MEASURE_RESIDUAL)
+        puts("the result is no better than the start");
 }
 
 static void

@@ -41,6 +41,9 @@ typedef struct {
 /** 1 or 0; -1 if there is no tolerance. */
 int run_reached(const run_outcome *outcome);
 
+/** The member "verdict" of a result. */
+json_t *run_verdict_json(const p2p_verdict *verdict);
+
 /** "rounds", "tolerance", "stopped", "failed" or "left". */
 const char *run_end_name(p2p_end end);
 

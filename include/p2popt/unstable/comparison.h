@@ -21,7 +21,7 @@ typedef struct {
 } p2p_median;
 
 /** The result of a test of "a is better than b". */
-typedef enum { P2P_WORSE = -1, P2P_UNDECIDED = 0, P2P_BETTER = 1 } p2p_verdict;
+typedef enum { P2P_WORSE = -1, P2P_UNDECIDED = 0, P2P_BETTER = 1 } p2p_ranking;
 
 /** Compute the median of count >= 1 values, and its interval. All three numbers are NaN if a value is NaN. */
 P2P_API p2p_median p2p_median_of(const double *values, size_t count);
@@ -36,7 +36,7 @@ P2P_API p2p_median p2p_median_of(const double *values, size_t count);
  * @param or_equal nonzero: the test is a <= b, so equal finite values in all seeds pass it.
  * @return P2P_BETTER: a is less; P2P_WORSE: a is greater; P2P_UNDECIDED: neither test decides, or count < 2.
  */
-P2P_API p2p_verdict p2p_paired_less(const double *a, const double *b, size_t count, int or_equal);
+P2P_API p2p_ranking p2p_paired_less(const double *a, const double *b, size_t count, int or_equal);
 
 /* ---- comparisons. A comparison belongs to one thread at a time. */
 
@@ -98,7 +98,7 @@ typedef struct {
     size_t seeds;
     uint64_t first_seed; /* the measuring seeds are consecutive */
     p2p_median score;
-    p2p_verdict verdict; /* of the first contestant against this one. It survives better tuning of the loser */
+    p2p_ranking verdict; /* of the first contestant against this one. It survives better tuning of the loser */
     int too_short;       /* 1: a verdict is undecided because of the bounds of this contestant */
 } p2p_standing;
 

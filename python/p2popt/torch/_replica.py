@@ -42,7 +42,8 @@ def adapt(swarm: Swarm, vector: Vector) -> Swarm:
     # A node that joins gets the whole model from each neighbour. No sign of life arrives during this transfer.
     transfer = min(len(swarm), 8) * vector.x.nbytes // _SLOW_LINK
     timeouts = {name: min(float(swarm[name]) + transfer, 86400) for name in _TIMEOUTS}
-    return swarm.with_defaults(rounds=ENDLESS, search=False, **timeouts)
+    rounds = ENDLESS if swarm["rounds"] == "auto" else swarm["rounds"]
+    return swarm.with_defaults(search=False, **timeouts).replace(rounds=rounds, tolerance=0)  # training has no checks
 
 
 class Replica:

@@ -251,10 +251,12 @@ receive(void *instance, p2p_context *m)
         return st;
     self->length = p2p_vec_distance(p2p_view_of(self->y), p2p_view_of(m->x));
     self->conclusion = (p2p_conclusion){ .bound = NAN, .value = self->value, .nodes = count_marks(self) };
-    if (ratio <= 0 || !is_at_rounding(self) || least <= 0 || self->conclusion.nodes < m->setting->nodes)
+    if (ratio <= 0 || !is_at_rounding(self) || self->conclusion.nodes < m->setting->nodes)
         return P2P_OK;
-    self->conclusion.converged = self->length == 0 || self->length > before / 2;
-    return find_bound(self, m, least);
+    /* Flat directions give no bound. The steps then show the end, once the damping no longer shortens them. */
+    self->conclusion.converged =
+        self->length == 0 || (self->length > before / 2 && (least > 0 || self->damping <= invisible * largest));
+    return least > 0 ? find_bound(self, m, least) : P2P_OK;
 }
 
 /* ---- start */

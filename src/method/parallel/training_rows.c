@@ -49,9 +49,14 @@ static const p2p_option sgd_options[] = {
     P2PI_END
 };
 
-P2PI_ROW(sgd, p2pi_compose, "sgd", "data-parallel stochastic gradient descent", "-", sgd_options, 0, "auto",
-         P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .choose = choose_for_delay);
-ROW(heavy_ball, "heavy-ball", "sgd with Polyak momentum", "Polyak 1964", "auto", "heavy-ball", "identity", "none");
+P2PI_ROW(sgd, p2pi_compose, "sgd", "data-parallel stochastic gradient descent", "-", sgd_options,
+         P2P_METHOD_EXACT_IF_LOSSLESS, "auto", P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .choose = choose_for_delay);
+
+static const p2p_option heavy_ball_options[] = { COMMON("auto", "heavy-ball", "identity"), P2PI_DOWN("none"), P2PI_EF,
+                                                 P2PI_END };
+
+P2PI_ROW(heavy_ball, p2pi_compose, "heavy-ball", "sgd with Polyak momentum", "Polyak 1964", heavy_ball_options,
+         P2P_METHOD_EXACT_IF_LOSSLESS, "auto", P2PI_AVERAGE(P2P_ERROR_IF_BIASED));
 ROW(adam, "adam", "Adam on the mean gradient", "arXiv:1412.6980", "auto", "adam", "identity", "none");
 ROW(amsgrad, "amsgrad", "adam with the running maximum of the second moment", "ICLR 2018", "1e-3", "amsgrad",
     "identity", "none");
@@ -92,8 +97,8 @@ static const p2p_option nesterov_options[] = { P2PI_LR("auto"),
                                                P2PI_EF,
                                                P2PI_END };
 
-P2PI_ROW(nesterov, p2pi_compose, "nesterov", "sgd with Nesterov momentum", "Nesterov 1983", nesterov_options, 0,
-         "auto", P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .choose = choose_nesterov);
+P2PI_ROW(nesterov, p2pi_compose, "nesterov", "sgd with Nesterov momentum", "Nesterov 1983", nesterov_options,
+         P2P_METHOD_EXACT_IF_LOSSLESS, "auto", P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .choose = choose_nesterov);
 
 static const p2p_option terngrad_options[] = { COMMON("auto", "heavy-ball", "terngrad:clip=2.5"), P2PI_DOWN("none"),
                                                P2PI_END };

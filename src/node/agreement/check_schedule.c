@@ -23,6 +23,12 @@ p2pi_check_has_stalled(const p2pi_check_history *self)
     return self->since >= 2 && self->at[0] >= 1.5 * self->least_at;
 }
 
+int
+p2pi_check_is_hopeless(const p2pi_check_history *self)
+{
+    return self->since >= 2 && self->at[0] >= 3 * self->least_at;
+}
+
 /*
  * The next check is where a linear rate would reach the goal. A noisy bound can suggest a wrong rate, so the
  * delay is at most half of the run, and less if checks then cost at most 1 %.

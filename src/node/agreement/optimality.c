@@ -1,7 +1,9 @@
 #include "node/agreement/optimality.h"
 
 #include "node/agreement/check_schedule.h"
+#include "problem/evaluation.h"
 #include "problem/local_evidence.h"
+#include "swarm/round_limit.h"
 
 #include <float.h>
 #include <math.h>
@@ -17,31 +19,36 @@ typedef struct {
     double value;            /* f at the point of the bound */
     uint32_t nodes;          /* whose data the bound includes */
     uint32_t leader, parent; /* ranks */
-    uint32_t countdown;      /* the hops that are left, plus PRECISE if the bound is at machine precision */
+    uint32_t countdown;      /* the hops that are left, plus PRECISE if it meets the tolerance auto, or else LAST */
 } schedule;
 
-static const uint32_t PRECISE = UINT32_C(1) << 31;
+static const uint32_t PRECISE = UINT32_C(1) << 31, LAST = UINT32_C(1) << 30;
 
-/* The payload of a CHECK message. In all waves except SCHEDULE, a vector follows. */
+/* The payload of a CHECK message. In all waves except SCHEDULE, a vector follows. GRADIENTS also has the blocks. */
 typedef struct {
     uint32_t wave, nodes; /* nodes: number of terms of the sum */
     uint64_t sent;
     schedule schedule;
-    p2pi_evidence evidence;
+    union {
+        p2pi_evidence evidence;
+        p2pi_findings findings; /* in SCHEDULE */
+    };
 } payload;
 _Static_assert(sizeof(payload) == 120, "a message has no padding");
 
 enum { NO_CHILD, CHILD, AWAITED_CHILD };
 
-/* The state has no pointers, so that a checkpoint can copy it. The point, the sum, the own x and the roles follow it. */
+/* The state has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
 typedef struct {
     schedule schedule;
-    uint32_t wave, unsent; /* the last wave that has reached this node; the wave to send in the next hop */
-    uint32_t adding;       /* the sum of this wave is not complete */
-    uint32_t has_point;    /* the point is that of schedule.bound */
-    uint64_t hops, copied; /* hops so far; hops before the iterate was copied */
-    double bound, nodes;   /* for reports */
-    uint64_t terms;        /* nodes in the sum */
+    uint32_t wave, unsent;         /* the last wave that has reached this node; the wave to send in the next hop */
+    uint32_t adding;               /* the sum of this wave is not complete */
+    uint32_t has_point;            /* the point is that of schedule.bound */
+    uint64_t hops, copied;         /* hops so far; hops before the iterate was copied */
+    double bound, nodes;           /* for reports */
+    double first;                  /* bound of the run; 0: none yet */
+    uint64_t terms;                /* nodes in the sum */
+    p2pi_findings findings, found; /* of the schedule; the last ones that include this node */
     p2pi_evidence evidence;
     p2pi_check_history history;
 } state;
@@ -51,7 +58,11 @@ struct p2pi_optimality {
     p2pi_outbox *outbox;
     p2p_problem *problem;
     state *s;
+    unsigned flags;
     p2p_vec point, sum, work;
+    p2pi_check_sums sums;
+    p2p_vec gradient;  /* that the node computes itself */
+    uint32_t asked_in; /* round after which the driver has computed the gradient at the point */
     struct {
         p2p_vec x;       /* from the round in which the iterates were copied; no entries: the variables are common */
         double residual; /* the largest one since that round */
@@ -73,19 +84,46 @@ vector_bytes(const p2pi_optimality *self)
     return self->node->dim * p2p_dtype_size(self->node->type);
 }
 
+static size_t
+block_bytes(const p2pi_optimality *self)
+{
+    return p2pi_residual_blocks(self->problem) * sizeof(p2pi_block_sums);
+}
+
 void *
 p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
 {
-    *bytes = sizeof(state) + 2 * vector_bytes(self) + self->local.x.dim * sizeof(double) + self->node->near.degree;
+    *bytes = sizeof(state) + p2pi_residual_blocks(self->problem) * sizeof(p2pi_block_size) + block_bytes(self) +
+             2 * vector_bytes(self) + self->local.x.dim * sizeof(double) + self->node->near.degree;
     return self->s;
 }
 
+static void
+divide_memory(p2pi_optimality *self)
+{
+    const size_t blocks = p2pi_residual_blocks(self->problem);
+    p2pi_check_sums *sums = &self->sums;
+
+    sums->sizes = (void *)(self->s + 1);
+    sums->blocks = (void *)(sums->sizes + blocks);
+    self->point.data = sums->blocks + blocks;
+    self->sum.data = (uint8_t *)self->point.data + vector_bytes(self);
+    self->local.x.data = (uint8_t *)self->sum.data + vector_bytes(self);
+    self->role = (uint8_t *)self->local.x.data + self->local.x.dim * sizeof(double);
+    sums->problem = self->problem;
+    sums->point = self->point;
+    sums->sum = self->sum;
+    sums->work = self->work;
+    sums->evidence = &self->s->evidence;
+}
+
 p2pi_optimality *
-p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem)
+p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem, unsigned flags)
 {
     const p2p_vec shape = { NULL, node->dim, node->type };
-    p2pi_optimality *self = P2PI_COMPONENT(p2pi_optimality, node, .outbox = outbox, .problem = problem,
-                                           .point = shape, .sum = shape, .work = shape, .met_for = NAN);
+    p2pi_optimality *self =
+        P2PI_COMPONENT(p2pi_optimality, node, .outbox = outbox, .problem = problem, .point = shape, .sum = shape,
+                       .work = shape, .gradient = shape, .sums.own = shape, .flags = flags, .met_for = NAN);
     const p2p_local_vt *local = p2p_local_table(problem);
     size_t bytes;
 
@@ -98,12 +136,13 @@ p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_proble
         return NULL;
     p2pi_optimality_memory(self, &bytes);
     if ((self->s = p2pi_arena_take(node->arena, bytes)) == NULL ||
-        (self->work.data = p2pi_arena_take(node->arena, vector_bytes(self))) == NULL)
+        (self->work.data = p2pi_arena_take(node->arena, vector_bytes(self))) == NULL ||
+        (self->sums.own.data = p2pi_arena_take(node->arena, vector_bytes(self))) == NULL ||
+        (!(flags & P2PI_CHECKS_ASK) &&
+         (self->gradient.data = p2pi_arena_take(node->arena, vector_bytes(self))) == NULL))
         return NULL;
-    self->point.data = self->s + 1;
-    self->sum.data = (uint8_t *)self->point.data + vector_bytes(self);
-    self->local.x.data = (uint8_t *)self->sum.data + vector_bytes(self);
-    self->role = (uint8_t *)self->local.x.data + self->local.x.dim * sizeof(double);
+    divide_memory(self);
+    self->sums.must_repeat = !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
     self->s->bound = NAN;
     return self;
 }
@@ -122,6 +161,7 @@ p2pi_optimality_reset(p2pi_optimality *self)
         return;
     self->s->wave = self->s->unsent = self->s->adding = 0;
     self->repeats = 0;
+    self->sums.need = P2PI_NEEDS_NOTHING;
 }
 
 /* ---- messages */
@@ -132,17 +172,27 @@ time_of(const p2pi_optimality *self, size_t hop)
     return (uint64_t)self->node->round << 32 | hop;
 }
 
+static size_t
+bytes_of(const p2pi_optimality *self, uint32_t wave)
+{
+    return sizeof(payload) + (wave != SCHEDULE ? vector_bytes(self) : 0) +
+           (wave == GRADIENTS ? block_bytes(self) : 0);
+}
+
 static void
 send_to(p2pi_optimality *self, size_t i, const payload *m)
 {
     const size_t bytes = m->wave == SCHEDULE ? 0 : vector_bytes(self);
-    const p2pi_header header = p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, sizeof *m + bytes);
+    const p2pi_header header =
+        p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, bytes_of(self, m->wave));
     p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &header, NULL);
 
     if (packet == NULL)
         return;
     memcpy(packet->bytes + P2PI_HEADER_BYTES, m, sizeof *m);
     memcpy(packet->bytes + P2PI_HEADER_BYTES + sizeof *m, (m->wave == POINT ? self->point : self->sum).data, bytes);
+    if (m->wave == GRADIENTS)
+        memcpy(packet->bytes + P2PI_HEADER_BYTES + sizeof *m + bytes, self->sums.blocks, block_bytes(self));
     p2pi_outbox_send(self->outbox, i, packet);
 }
 
@@ -156,13 +206,16 @@ void
 p2pi_optimality_send(p2pi_optimality *self, size_t hop)
 {
     const uint32_t wave = self->s->unsent;
+    payload m = { wave, (uint32_t)self->s->terms, time_of(self, hop), .schedule = self->s->schedule };
 
+    if (wave == SCHEDULE)
+        m.findings = self->s->findings;
+    else
+        m.evidence = self->s->evidence;
     for (size_t i = 0; wave != NO_WAVE && i < self->node->near.degree; i++)
         if (p2pi_takes_part(self->node, i) &&
             (wave == SCHEDULE || (wave == POINT ? self->role[i] != NO_CHILD : is_parent(self, i))))
-            send_to(self, i,
-                    &(payload){ wave, (uint32_t)self->s->terms, time_of(self, hop), self->s->schedule,
-                                self->s->evidence });
+            send_to(self, i, &m);
     self->s->unsent = NO_WAVE;
 }
 
@@ -174,34 +227,62 @@ unpack(p2pi_optimality *self, const p2pi_packet *packet)
     payload m;
 
     memcpy(&m, packet->bytes + P2PI_HEADER_BYTES, sizeof m);
-    memcpy(self->work.data, packet->bytes + at, packet->len - at);
+    if (packet->len > at)
+        memcpy(self->work.data, packet->bytes + at, vector_bytes(self));
     return m;
 }
 
+/* The packet is of the wave GRADIENTS. */
+static p2pi_block_sums
+block_in(const p2pi_optimality *self, const p2pi_packet *packet, size_t block)
+{
+    p2pi_block_sums sums;
+
+    memcpy(&sums, packet->bytes + packet->len - block_bytes(self) + block * sizeof sums, sizeof sums);
+    return sums;
+}
+
 static int
-is_in_range(const payload *m, size_t n)
+has_valid_sums(const p2pi_optimality *self, const payload *m, const p2pi_packet *packet)
 {
     const p2pi_evidence *e = &m->evidence;
 
-    return m->wave >= SCHEDULE && m->wave <= GRADIENTS && m->schedule.made < m->sent && !(m->schedule.bound < 0) &&
-           m->schedule.nodes <= n && m->schedule.leader < n && m->schedule.parent < n && m->nodes <= n &&
-           e->weight >= 0 && isfinite(e->weight) && e->smoothness >= 0 && e->convexity >= 0 &&
-           isfinite(e->convexity) && e->radius >= 0 && e->rounding >= 0 && e->spread >= 0;
+    for (size_t b = 0; m->wave == GRADIENTS && b < p2pi_residual_blocks(self->problem); b++)
+        if (!(block_in(self, packet, b).gradient >= 0 && block_in(self, packet, b).change >= 0))
+            return 0;
+    return e->weight >= 0 && isfinite(e->weight) && e->smoothness >= 0 && e->convexity >= 0 &&
+           isfinite(e->convexity) && e->radius >= 0 && e->rounding >= 0 && e->spread >= 0 &&
+           p2p_vec_first_nonfinite(p2p_view_of(self->work)) == self->work.dim;
+}
+
+static int
+is_in_range(const p2pi_optimality *self, const payload *m, const p2pi_packet *packet)
+{
+    const size_t n = p2p_swarm_size(self->node->swarm);
+    const p2pi_findings *f = &m->findings;
+
+    if (m->wave < SCHEDULE || m->wave > GRADIENTS || packet->len != P2PI_HEADER_BYTES + bytes_of(self, m->wave) ||
+        m->schedule.made >= m->sent || m->schedule.bound < 0 || m->schedule.nodes > n || m->schedule.leader >= n ||
+        m->schedule.parent >= n || m->nodes > n)
+        return 0;
+    if (m->wave != SCHEDULE)
+        return has_valid_sums(self, m, packet);
+    return !(f->figure < 0) && f->measure <= P2P_MEASURE_RESIDUAL && f->block < p2pi_residual_blocks(self->problem);
 }
 
 p2pi_change
 p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
 {
-    const size_t len = message->header.payload, full = sizeof(payload) + vector_bytes(self);
+    const size_t len = message->header.payload, full = bytes_of(self, POINT);
     p2pi_packet **kept = self->of[message->from].kept;
     const int overflows = kept[0] != NULL && kept[1] != NULL;
     payload m;
 
-    if (len != sizeof m && len != full)
-        return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected %zu or %zu", len, sizeof m, full);
+    if (len != sizeof m && len != full && len != bytes_of(self, GRADIENTS))
+        return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected %zu, %zu or %zu", len, sizeof m, full,
+                            bytes_of(self, GRADIENTS));
     m = unpack(self, message->packet);
-    if (!is_in_range(&m, p2p_swarm_size(self->node->swarm)) || (m.wave == SCHEDULE) != (len == sizeof m) ||
-        (m.wave != SCHEDULE && p2p_vec_first_nonfinite(p2p_view_of(self->work)) < self->work.dim))
+    if (!is_in_range(self, &m, message->packet))
         return p2pi_because(P2PI_INVALID, "check with a number that is out of range");
     if (kept[0] != NULL) {
         p2pi_packet_release(self->node, &kept[1]);
@@ -217,15 +298,21 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
 static uint32_t
 hops_left(const schedule *p)
 {
-    return p->countdown & ~PRECISE;
+    return p->countdown & (LAST - 1);
+}
+
+static int
+meets_tolerance(const p2pi_optimality *self, const schedule *p)
+{
+    const double tolerance = self->node->values->tolerance;
+
+    return isnan(tolerance) ? (p->countdown & PRECISE) && !isnan(p->bound) : p->bound <= tolerance;
 }
 
 static int
 ends_run(const p2pi_optimality *self, const schedule *p)
 {
-    const double tolerance = self->node->values->tolerance;
-
-    return isnan(tolerance) ? (p->countdown & PRECISE) && !isnan(p->bound) : p->bound <= tolerance;
+    return meets_tolerance(self, p) || (p->countdown & LAST);
 }
 
 static int
@@ -246,6 +333,7 @@ p2pi_optimality_resume(p2pi_optimality *self)
     self->loaded = self->s->wave == GRADIENTS;
     self->s->bound = self->s->schedule.bound = NAN;
     self->s->nodes = 0;
+    self->s->findings = self->s->found = (p2pi_findings){ 0 };
 }
 
 int
@@ -264,7 +352,7 @@ wins(const p2pi_optimality *self, const schedule *p)
 }
 
 static void
-adopt(p2pi_optimality *self, schedule p, uint32_t parent)
+adopt(p2pi_optimality *self, schedule p, p2pi_findings findings, uint32_t parent)
 {
     state *s = self->s;
 
@@ -273,8 +361,12 @@ adopt(p2pi_optimality *self, schedule p, uint32_t parent)
         s->bound = p.bound;
         s->nodes = p.nodes;
     }
+    if (s->has_point && findings.measure != P2P_MEASURE_NONE)
+        s->found = findings;
     if (s->wave == GRADIENTS && !ends_run(self, &p))
         self->repeats = 0;
+    self->sums.need = P2PI_NEEDS_NOTHING;
+    s->findings = findings;
     s->schedule = p;
     s->schedule.parent = parent;
     s->wave = s->unsent = SCHEDULE;
@@ -284,18 +376,32 @@ adopt(p2pi_optimality *self, schedule p, uint32_t parent)
 
 /* A schedule needs one hop more than the diameter, because a node learns its children from their copies of it. */
 static void
-lead(p2pi_optimality *self, uint64_t now, double bound, int is_precise, double delay)
+lead(p2pi_optimality *self, uint64_t now, double bound, p2pi_findings findings, uint32_t flags, double delay)
 {
     const uint32_t diameter = self->node->graph.diameter;
-    schedule p = { now, self->s->schedule.made, bound, .leader = self->node->rank,
-                   .countdown = is_precise ? PRECISE : 0 };
+    schedule p = { now, self->s->schedule.made, bound, .leader = self->node->rank, .countdown = flags };
 
     if (!isnan(bound)) {
         p.nodes = (uint32_t)self->s->terms;
         p.value = self->s->evidence.value / self->s->evidence.weight;
     }
-    p.countdown |= ends_run(self, &p) ? diameter : (uint32_t)fmin(fmax(delay, diameter + 1), PRECISE - 1);
-    adopt(self, p, p.leader);
+    p.countdown |= ends_run(self, &p) ? diameter : (uint32_t)fmin(fmax(delay, diameter + 1), LAST - 1);
+    adopt(self, p, findings, p.leader);
+}
+
+static void
+lead_without_result(p2pi_optimality *self, uint64_t now, double delay)
+{
+    lead(self, now, NAN, (p2pi_findings){ 0 }, 0, delay);
+}
+
+/* Returns the hops after which a check has taken too long. A driver computes its gradients after two rounds. */
+static uint64_t
+longest_check(const p2pi_optimality *self)
+{
+    const uint64_t round = self->s->hops / (self->node->round + 1) + 1;
+
+    return 4 * ((uint64_t)self->node->graph.diameter + 1) + (self->flags & P2PI_CHECKS_ASK ? 4 * round : 0);
 }
 
 /*
@@ -338,12 +444,25 @@ check_budgets(p2pi_optimality *self)
 }
 
 static p2p_status
-find_bound(p2pi_optimality *self, p2pi_bound *out)
+find_figure(p2pi_optimality *self, p2pi_bound *applied, p2pi_findings *found)
 {
     if (self->local.x.dim == 0)
-        return p2pi_bound_at(self->problem, p2p_view_of(self->point), &self->s->evidence, self->sum, self->work, out);
-    *out = p2pi_local_bound(&self->s->evidence);
+        return p2pi_check_sums_evaluate(&self->sums, &self->s->first, applied, found);
+    *applied = p2pi_local_bound(&self->s->evidence);
+    *found = (p2pi_findings){ applied->error, applied->goal, NAN,
+                              isnan(applied->error) ? P2P_MEASURE_NONE : P2P_MEASURE_RESIDUAL, 0 };
     return check_budgets(self);
+}
+
+/* The next check must end within the limit, so that the run has a figure for the point that it returns. */
+static int
+gives_up(const p2pi_optimality *self, double delay)
+{
+    const double round = self->node->round, hops = delay + 2 * (double)longest_check(self);
+
+    return (self->flags & P2PI_CHECKS_GIVE_UP) && round >= P2PI_HOPELESS_ROUNDS &&
+           (p2pi_check_is_hopeless(&self->s->history) ||
+            round * (1 + hops / (double)self->s->hops) >= (double)self->node->values->rounds);
 }
 
 static p2p_status
@@ -351,18 +470,31 @@ conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
 {
     state *s = self->s;
     p2pi_bound b;
-    const p2p_status st = find_bound(self, &b);
-    const int holds = b.error <= b.limit && includes_enough(self->node, (size_t)s->terms);
+    p2pi_findings found;
+    const p2p_status st = find_figure(self, &b, &found);
+    const int is_complete = includes_enough(self->node, (size_t)s->terms);
     const int automatic = isnan(self->node->values->tolerance);
     const double goal = fmin(b.limit, automatic ? b.goal : self->node->values->tolerance);
+    uint32_t flags;
+    double delay;
     int met;
 
     p2pi_check_record(&s->history, (double)s->copied, b.error, goal);
     met = b.error <= goal || (automatic && b.error <= b.limit && p2pi_check_has_stalled(&s->history) &&
                               p2pi_bound_is_near_floor(self->problem, &b));
-    self->met_for = met && !holds ? self->node->graph.changed_at : NAN;
-    lead(self, now, st == P2P_OK && holds && !self->loaded ? b.error : NAN, met && automatic, delay_of(self, bits));
-    return st;
+    self->met_for = met && !is_complete ? self->node->graph.changed_at : NAN;
+    delay = delay_of(self, bits);
+    if (st != P2P_OK || !is_complete || self->loaded) {
+        lead_without_result(self, now, delay);
+        return st;
+    }
+    if (met)
+        found.goal = fmax(found.goal, b.error);
+    flags = met && automatic ? PRECISE : 0;
+    if (!met && gives_up(self, delay))
+        flags = LAST;
+    lead(self, now, b.error <= b.limit ? b.error : NAN, found, flags, delay);
+    return P2P_OK;
 }
 
 /* ---- sums */
@@ -378,14 +510,32 @@ begin_sum(p2pi_optimality *self, uint32_t wave)
 }
 
 static p2p_status
+compute_gradients(p2pi_optimality *self, p2p_view x)
+{
+    p2p_status st = P2P_OK;
+    p2p_view at;
+
+    while (st == P2P_OK && self->sums.need != P2PI_NEEDS_NOTHING) {
+        st = p2pi_check_sums_point(&self->sums, &at);
+        if (st == P2P_OK && !(self->problem->flags & P2P_PROBLEM_ZERO))
+            st = p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient);
+        if (st == P2P_OK)
+            st = p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x);
+    }
+    return st;
+}
+
+static p2p_status
 evaluate(p2pi_optimality *self, p2p_view point, p2p_view x)
 {
     p2p_vec_copy(self->point, point);
     self->loaded = 0;
     begin_sum(self, GRADIENTS);
     self->s->unsent = POINT;
-    if (self->local.x.dim == 0)
-        return p2pi_evidence_of(self->problem, p2p_view_of(self->point), x, self->sum, &self->s->evidence);
+    if (self->local.x.dim == 0) {
+        p2pi_check_sums_begin(&self->sums);
+        return self->flags & P2PI_CHECKS_ASK ? P2P_OK : compute_gradients(self, x);
+    }
     self->s->evidence = p2pi_local_evidence(self->problem, self->point.data, self->local.x.data, self->local.residual,
                                             self->local.work, self->sum);
     return P2P_OK;
@@ -397,7 +547,8 @@ completes(p2pi_optimality *self)
 {
     state *s = self->s;
 
-    if (!s->adding || memchr(self->role, AWAITED_CHILD, self->node->near.degree) != NULL)
+    if (!s->adding || self->sums.need != P2PI_NEEDS_NOTHING || self->sums.is_random ||
+        memchr(self->role, AWAITED_CHILD, self->node->near.degree) != NULL)
         return 0;
     if (s->schedule.parent == self->node->rank)
         return 1;
@@ -423,13 +574,22 @@ take_mean(p2pi_optimality *self, p2p_view x)
 
 /* ---- hops and rounds */
 
+static void
+add_blocks(p2pi_optimality *self, const p2pi_packet *packet)
+{
+    for (size_t b = 0; b < p2pi_residual_blocks(self->problem); b++) {
+        self->sums.blocks[b].gradient += block_in(self, packet, b).gradient;
+        self->sums.blocks[b].change += block_in(self, packet, b).change;
+    }
+}
+
 static p2p_status
-apply(p2pi_optimality *self, size_t i, const payload *m, p2p_view x)
+apply(p2pi_optimality *self, size_t i, const payload *m, const p2pi_packet *packet, p2p_view x)
 {
     state *s = self->s;
 
     if (m->wave == SCHEDULE && wins(self, &m->schedule))
-        adopt(self, m->schedule, self->node->near.peers[i]);
+        adopt(self, m->schedule, m->findings, self->node->near.peers[i]);
     if (m->schedule.made != s->schedule.made || m->schedule.leader != s->schedule.leader)
         return P2P_OK;
     if (m->wave == SCHEDULE && s->wave == SCHEDULE && m->schedule.parent == self->node->rank)
@@ -441,6 +601,8 @@ apply(p2pi_optimality *self, size_t i, const payload *m, p2p_view x)
         s->terms += m->nodes;
         p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
         p2pi_evidence_add(&s->evidence, &m->evidence, p2p_view_of(self->sum));
+        if (m->wave == GRADIENTS)
+            add_blocks(self, packet);
     }
     return P2P_OK;
 }
@@ -457,7 +619,7 @@ apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
         if (*packet == NULL || (m = unpack(self, *packet)).sent > now)
             continue;
         if (m.sent == now)
-            st = apply(self, i / 2, &m, x);
+            st = apply(self, i / 2, &m, *packet, x);
         p2pi_packet_release(self->node, packet);
     }
     return st;
@@ -476,9 +638,9 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     if (st == P2P_OK && completes(self))
         return s->wave == ITERATES ? take_mean(self, x) : conclude(self, now, bits);
     if (s->wave == NO_WAVE)
-        lead(self, now, NAN, 0, self->repeats ? 0 : delay_of(self, bits));
-    else if (s->wave != SCHEDULE && s->hops - s->copied > 4 * ((uint64_t)self->node->graph.diameter + 1))
-        lead(self, now, NAN, 0, 0);
+        lead_without_result(self, now, self->repeats ? 0 : delay_of(self, bits));
+    else if (s->wave != SCHEDULE && s->hops - s->copied > longest_check(self))
+        lead_without_result(self, now, 0);
     return st;
 }
 
@@ -499,6 +661,42 @@ p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double re
     p2p_vec_copy(self->sum, x);
     begin_sum(self, ITERATES);
     completes(self);
+}
+
+/* The point reaches all nodes within two diameters. A repeat comes a round later, because the round may choose a minibatch. */
+p2pi_check_need
+p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
+{
+    const p2pi_check_need need = self->sums.need;
+
+    if (need == P2PI_NEEDS_NOTHING || self->s->hops - self->s->copied < 2 * (uint64_t)self->node->graph.diameter ||
+        (need == P2PI_NEEDS_REPEAT && self->asked_in == self->node->round))
+        return P2PI_NEEDS_NOTHING;
+    self->asked_in = self->node->round;
+    *status = p2pi_check_sums_point(&self->sums, point);
+    return need;
+}
+
+p2p_status
+p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
+{
+    return self->sums.need != P2PI_NEEDS_NOTHING ? p2pi_check_sums_take(&self->sums, g, x) : P2P_OK;
+}
+
+int
+p2pi_optimality_is_random(const p2pi_optimality *self)
+{
+    return self->sums.is_random;
+}
+
+size_t
+p2pi_optimality_sizes(const p2pi_optimality *self, double *sizes, size_t capacity)
+{
+    if (self == NULL || self->s->found.measure != P2P_MEASURE_RESIDUAL || self->local.x.dim > 0)
+        return 0;
+    for (size_t b = 0; b < capacity && b < p2pi_residual_blocks(self->problem); b++)
+        sizes[b] = self->sums.sizes[b].size;
+    return p2pi_residual_blocks(self->problem);
 }
 
 int
@@ -523,8 +721,13 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
     if (self == NULL)
         return (p2pi_verdict){ .bound = NAN, .value = NAN };
     if (is_ending(self) && hops_left(&self->s->schedule) == 0)
-        end = self->s->has_point ? P2P_END_TOLERANCE : P2P_END_STOPPED;
-    return (p2pi_verdict){ self->s->bound, (size_t)self->s->nodes, end,
+        end = meets_tolerance(self, &self->s->schedule) ? P2P_END_TOLERANCE : P2P_END_ROUNDS;
+    if (end != P2P_END_NONE && !self->s->has_point)
+        end = P2P_END_STOPPED;
+    return (p2pi_verdict){ self->s->bound,
+                           (size_t)self->s->nodes,
+                           end,
                            end == P2P_END_TOLERANCE ? self->s->schedule.value : NAN,
-                           p2p_view_of(self->local.x.dim > 0 ? self->local.x : self->point) };
+                           p2p_view_of(self->local.x.dim > 0 ? self->local.x : self->point),
+                           self->s->found };
 }

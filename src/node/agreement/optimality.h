@@ -1,7 +1,7 @@
 /*
- * Optimality checks: the swarm computes a bound on the error of its mean iterate (problem/bound.h). If the bound meets
- * the tolerance, all nodes end after the same round, and this mean is their solution. The tolerance "auto" is
- * machine precision: the bound is below the rounding error of f, or rounding keeps it from falling.
+ * Optimality checks: the swarm computes a bound or a relative residual at its mean iterate (check_sums.h). If this figure
+ * meets the tolerance, all nodes end after the same round, and this mean is their solution. For a bound, the tolerance
+ * "auto" is machine precision: the bound is below the rounding error of f, or rounding keeps it from falling.
  *
  * A check runs beside the rounds, and no node waits for it. Its messages precede the vectors of a hop and take effect
  * when that hop is closed, so a run does not depend on timing. A check has four waves:
@@ -22,11 +22,19 @@
 #ifndef P2PI_OPTIMALITY_H
 #define P2PI_OPTIMALITY_H
 
+#include "node/agreement/check_sums.h"
 #include "node/core/outbox.h"
 
 typedef struct p2pi_optimality p2pi_optimality;
 
-p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem);
+enum {
+    P2PI_CHECKS_ASK = 1, /* the driver computes the gradients (p2pi_optimality_need) */
+    P2PI_CHECKS_GIVE_UP =
+        2 /* the last check before the limit of the rounds ends the run, and so does a hopeless one */
+};
+
+p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
+                                     unsigned flags);
 /** Release the packets. self may be NULL. */
 void p2pi_optimality_clear(p2pi_optimality *self);
 /** Forget the current check. self may be NULL. */
@@ -49,18 +57,30 @@ p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *messa
 p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
 /** A round is complete. own, residual: of a problem with local variables. */
 void p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual);
+/**
+ * Between two rounds, with P2PI_CHECKS_ASK: returns the gradient that the check needs now, and gets its point. All nodes
+ * need theirs after the same round, so their programs stay in step. *status has the errors of the prox.
+ */
+p2pi_check_need p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status);
+/** Take that gradient. x: the iterate. Errors of the problem. */
+p2p_status p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x);
+/** Returns 1 if the program has given two different gradients at one point. The node then completes no check. */
+int p2pi_optimality_is_random(const p2pi_optimality *self);
+/** As p2p_node_sizes. self may be NULL. */
+size_t p2pi_optimality_sizes(const p2pi_optimality *self, double *sizes, size_t capacity);
 /** Returns 1 if the iterates are added up. The check then has its nodes, and no result yet. */
 int p2pi_optimality_awaits_point(const p2pi_optimality *self);
 /** Returns 1 at the leader if only return-timeout keeps the run from ending. self may be NULL. */
 int p2pi_optimality_awaits_return(const p2pi_optimality *self);
 
 typedef struct {
-    double bound; /* of the last check that gave one, or NaN */
-    size_t nodes; /* whose data this bound includes */
-    /** P2P_END_TOLERANCE; P2P_END_STOPPED: the others have reached it without this node; P2P_END_NONE. */
+    double bound; /* figure of the last check to which the tolerance applies, or NaN */
+    size_t nodes; /* whose data this figure includes */
+    /** P2P_END_TOLERANCE; P2P_END_ROUNDS: the checks give up; P2P_END_STOPPED: the others end without this node. */
     p2p_end end;
     double value;   /* P2P_END_TOLERANCE: f at the point; else NaN */
-    p2p_view point; /* P2P_END_TOLERANCE: the point of the bound */
+    p2p_view point; /* with the first two ends: the point of the check */
+    p2pi_findings found;
 } p2pi_verdict;
 
 /** self may be NULL. */

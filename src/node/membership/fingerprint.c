@@ -199,7 +199,7 @@ add_window(p2pi_hello *hello, const p2p_problem *problem)
 
 /* Settings that may differ when a run resumes. A checkpoint has its own digest of the data. */
 static p2p_status
-add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2pi_data_marks *data)
+add_changeable(p2pi_hello *hello, const p2pi_description *v, const char *rounds, const p2pi_data_marks *data)
 {
     char tolerance[32];
     p2p_status st;
@@ -208,7 +208,7 @@ add_changeable(p2pi_hello *hello, const p2pi_description *v, const p2pi_data_mar
     if (data->digest != 0 &&
         (st = p2pi_hello_add(hello, "data", "digest %016llx", (unsigned long long)data->digest)) != P2P_OK)
         return st;
-    if ((st = p2pi_hello_add(hello, "rounds", "%lld", (long long)v->rounds)) != P2P_OK)
+    if ((st = p2pi_hello_add(hello, "rounds", "%s", rounds)) != P2P_OK)
         return st;
     if (v->every > 0 && (st = p2pi_hello_add(hello, "every", "%.9g s", v->every)) != P2P_OK)
         return st;
@@ -250,7 +250,7 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
     out->run_id = p2pi_hello_fingerprint(&out->hello);
     if ((st = add_prox(&out->hello, problem, has_started)) != P2P_OK ||
         (st = add_window(&out->hello, problem)) != P2P_OK ||
-        (st = add_changeable(&out->hello, node->values, data)) != P2P_OK)
+        (st = add_changeable(&out->hello, node->values, p2p_swarm_get(node->swarm, "rounds"), data)) != P2P_OK)
         return st;
     out->fingerprint = p2pi_hello_fingerprint(&out->hello);
     return p2pi_hello_close(&out->hello, data->columns, data->column_count);

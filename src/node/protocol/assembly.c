@@ -8,6 +8,7 @@
 #include "node/protocol/message_kinds.h"
 #include "node/protocol/recording.h"
 #include "problem/problems.h"
+#include "swarm/round_limit.h"
 #include "swarm/thread_count.h"
 
 #include <math.h>
@@ -118,17 +119,20 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
 
 /* Other nodes may use the description at the same time, so this node changes a copy. */
 static p2p_status
-take_local_defaults(p2pi_node_state *node)
+take_defaults(p2pi_machine *self, const p2p_problem *problem)
 {
-    p2pi_description *values = p2pi_arena_take(node->arena, sizeof *values);
+    p2pi_node_state *node = &self->node;
+    p2pi_description *values;
 
-    if (values == NULL)
+    if (node->values->rounds != P2P_AUTO_INT && p2p_local_table(problem) == NULL)
+        return P2P_OK;
+    if ((values = p2pi_arena_take(node->arena, sizeof *values)) == NULL)
         return P2P_ENOMEM;
     *values = *node->values;
-    if (!p2pi_swarm_is_given(node->swarm, "tolerance"))
-        values->tolerance = 1e-6;
-    node->values = values;
-    if (p2pi_swarm_is_given(node->swarm, "method"))
+    node->values = self->rule.values = values;
+    if (values->rounds == P2P_AUTO_INT)
+        values->rounds = P2PI_USUAL_ROUNDS;
+    if (p2p_local_table(problem) == NULL || p2pi_swarm_is_given(node->swarm, "method"))
         return P2P_OK;
     values->compresses_by_itself = 0;
     return p2p_spec_parse("method", "admm", &values->method);
@@ -157,8 +161,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
     self->node.silenced = p2pi_kinds_without_handler(self->mode);
     self->join_from = P2PI_NOBODY;
     self->run.began = self->end.requested_at = NAN;
-    if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK ||
-        (p2p_local_table(config->problem) != NULL && (st = take_local_defaults(&self->node)) != P2P_OK) ||
+    if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK || (st = take_defaults(self, config->problem)) != P2P_OK ||
         (st = p2pi_swarm_tolerance(config->swarm, &self->node.tolerated)) != P2P_OK ||
         (st = p2pi_shortage_init(&self->shortage, &self->node)) != P2P_OK ||
         (st = take_filter(self, config)) != P2P_OK || (st = make_tables(self, config)) != P2P_OK ||

@@ -19,6 +19,7 @@
  *     changes.c           drops edges, and updates the weight of the nodes in reach
  *     ending.c            ends the run
  *     recording.c         collects reports, health and checkpoints
+ *     node_verdict.c      decides whether checks end the run, and judges its result
  *     requests.c          changed options, means and kept data
  */
 #ifndef P2PI_COMPONENTS_H
@@ -112,7 +113,7 @@ struct p2pi_machine {
     p2pi_health_record *health_record;
     p2pi_wait_clock *wait_clock;
     p2pi_gauges *gauges;         /* of the health record; NULL: there is none */
-    p2pi_optimality *optimality; /* NULL: there is no tolerance, or no bound */
+    p2pi_optimality *optimality; /* NULL: the run has no checks */
     p2pi_model_transfer *model_transfer;
     p2pi_model_sync *model_sync;         /* NULL unless every node is a root with a robust aggregator */
     p2pi_option_changes *option_changes; /* NULL until an option changes */
@@ -129,6 +130,15 @@ struct p2pi_machine {
         const p2pi_attack *attack; /* NULL: this node is honest */
         p2pi_hostile_link hostile;
     } given;
+    struct {                      /* node_verdict.c */
+        p2pi_description *values; /* node.values, if the key rounds is auto. It sets the limit there */
+        int is_exact;             /* the run can converge to the solution, and the nodes can test this */
+        int is_random;            /* a check has found that the gradients of the program are random */
+        size_t awaited, reported; /* layers of the gradient that a check has asked for; those that are final */
+        double start_value;       /* with a robust aggregator: f_i(x_0), or NaN */
+        uint32_t start_digest;    /* of x_0; 0: none */
+        int no_better;
+    } rule;
     struct { /* ticks.c */
         double started, due;
         double heartbeat_at; /* time of the last heartbeats */

@@ -1,9 +1,8 @@
 #include "node/protocol/ending.h"
 
 #include "base/text.h"
+#include "node/protocol/node_verdict.h"
 #include "node/protocol/recording.h"
-#include "node/protocol/verdict.h"
-#include "problem/bound.h"
 
 #include <math.h>
 #include <string.h>
@@ -113,6 +112,7 @@ p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
     if (self->node.phase == P2PI_ENDED)
         return;
     self->end.reason = reason;
+    p2pi_verdict_finish(self);
     p2pi_recording_save(self);
     if (!isnan(self->run.began))
         p2pi_recording_report(self);
@@ -144,39 +144,6 @@ p2pi_ending_ok(p2pi_machine *self, p2p_status status)
         p2pi_ending_finish(self, P2P_END_FAILED);
     }
     return status == P2P_OK;
-}
-
-/* ---- the tolerance */
-
-/* Returns NULL if this node can take part in optimality checks. */
-static const char *
-why_no_bound(const p2pi_machine *self)
-{
-    if (self->mode->why_no_bound != NULL)
-        return self->mode->why_no_bound;
-    if (self->node.values->aggregator.traits & P2P_SPEC_ROBUST)
-        return "the aggregator expects Byzantine nodes, which could falsify the mean gradient";
-    if (self->given.filter.size > 0 && self->given.role == NULL)
-        return "a check would send vectors that have not passed the filter";
-    if (p2pi_has_own_loop(self) && !(p2p_problem_flags(self->loaded->problem) & P2P_PROBLEM_ZERO))
-        return "the program computes the gradients in its own loop";
-    return p2pi_bound_exists(self->loaded->problem) ? NULL : "the problem is not known to be strongly convex";
-}
-
-p2p_status
-p2pi_ending_prepare(p2pi_machine *self)
-{
-    const p2pi_node_state *node = &self->node;
-    const char *why;
-
-    if (node->values->tolerance <= 0 || self->optimality != NULL || p2pi_engine_traits_of(self->engine)->concludes)
-        return P2P_OK;
-    if ((why = why_no_bound(self)) != NULL)
-        p2pi_node_log(node, p2pi_tree_is_root(node) && node->values->tolerance > 0 ? 1 : 2,
-                      "the nodes cannot check the tolerance and will do all rounds: %s", why);
-    else if ((self->optimality = p2pi_optimality_new(node, self->outbox, self->loaded->problem)) == NULL)
-        return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
-    return P2P_OK;
 }
 
 int

@@ -22,8 +22,6 @@ void p2pi_ending_review(p2pi_machine *self);
 p2p_status p2pi_ending_failure_of(const p2pi_bye *bye, uint32_t sender);
 /** Process a BYE. */
 p2pi_change p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message);
-/** Make the component for optimality checks, or log why the tolerance cannot be checked. P2P_ENOMEM. */
-p2p_status p2pi_ending_prepare(p2pi_machine *self);
 /** Returns 1 while nodes are absent, and return-timeout has not passed. A robust swarm waits only for too few vectors. */
 int p2pi_ending_awaits_return(const p2pi_machine *self);
 /** Returns 1 if the node stays only for its neighbours (p2p_node_serve), and none of them takes part. */

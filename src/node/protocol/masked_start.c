@@ -2,6 +2,7 @@
 
 #include "node/protocol/ending.h"
 #include "node/protocol/engine_setup.h"
+#include "node/protocol/node_verdict.h"
 #include "node/protocol/rounds.h"
 #include "node/protocol/start_model.h"
 #include "node/protocol/summaries.h"
@@ -47,7 +48,7 @@ begin_rounds(p2pi_machine *self)
     p2p_status st;
 
     if ((st = check_checkpoints(self)) != P2P_OK || (st = p2pi_engine_setup_try(self, 0, 0)) != P2P_OK ||
-        (st = p2pi_ending_prepare(self)) != P2P_OK)
+        (st = p2pi_verdict_prepare(self)) != P2P_OK)
         return st;
     if (p2pi_engine_agreement(self->engine, &values) > 1) /* the engine itself has one */
         return p2p_fail(P2P_ENOTSUP, "method %s: a masked run has no maxima over the nodes", node->values->method.s);

@@ -1,8 +1,8 @@
 #include "node/protocol/recording.h"
 
 #include "base/fail.h"
+#include "node/protocol/node_verdict.h"
 #include "node/protocol/requests.h"
-#include "node/protocol/verdict.h"
 
 #include <math.h>
 #include <p2popt/local.h>
@@ -22,7 +22,8 @@ traffic_of(const p2pi_machine *self)
 p2p_view
 p2pi_recording_point(const p2pi_machine *self)
 {
-    if (self->end.reason == P2P_END_TOLERANCE)
+    if (self->end.reason == P2P_END_TOLERANCE ||
+        (self->end.reason == P2P_END_ROUNDS && p2pi_verdict_of(self).end == P2P_END_ROUNDS))
         return p2pi_verdict_of(self).point;
     return (p2p_local_table(self->loaded->problem) != NULL ? p2pi_engine_personal
                                                            : p2pi_engine_iterate)(self->engine);
@@ -90,6 +91,7 @@ p2pi_recording_report(p2pi_machine *self)
         .waiting = p2pi_recording_waiting(self),
         .objective = p2pi_verdict_of(self).value,
         .checked = p2pi_verdict_of(self).nodes,
+        .verdict = p2pi_machine_verdict(self),
     };
     const int working = p2pi_processor_work(self->setup.processor, 0, 0);
 
@@ -206,7 +208,7 @@ list_check(p2pi_machine *self, p2pi_checkpoints *list)
     size_t bytes;
     void *state;
 
-    if (check == NULL && (check = p2pi_optimality_new(&self->node, self->outbox, self->loaded->problem)) == NULL)
+    if (check == NULL && (check = p2pi_optimality_new(&self->node, self->outbox, self->loaded->problem, 0)) == NULL)
         return P2P_ENOMEM;
     state = p2pi_optimality_memory(check, &bytes);
     return p2pi_checkpoints_add(list, check_name, state, bytes);

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
+#include "node/protocol/node_verdict.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
@@ -123,6 +124,7 @@ p2pi_rounds_start(p2pi_machine *self, int joining)
                            self->resumed.round > 0 ? node->round : self->absent_from);
     if (self->stalls != NULL)
         p2pi_stalls_start(self->stalls);
+    p2pi_verdict_start(self);
     open_edges(self, joining);
     p2pi_changes_weights(self);
     self->mode->start(self, joining);
@@ -413,6 +415,12 @@ compute(p2pi_machine *self)
 static void
 begin_round(p2pi_machine *self)
 {
+    p2p_status st = P2P_OK;
+    const int asks =
+        self->run.activity == P2PI_BETWEEN && p2pi_ending_due(self) == P2P_END_NONE && p2pi_verdict_asks(self, &st);
+
+    if (!p2pi_ending_ok(self, st) || asks)
+        return;
     p2pi_model_transfer_serve(self->model_transfer, p2pi_engine_iterate(self->engine)); /* the deferred requests */
     if (!self->mode->prepare(self))
         return;
@@ -435,7 +443,7 @@ p2pi_rounds_waits(const p2pi_machine *self)
 int
 p2pi_machine_ready(const p2pi_machine *self)
 {
-    if (self->node.phase != P2PI_RUNNING)
+    if (self->node.phase != P2PI_RUNNING || self->rule.reported < self->rule.awaited)
         return 0;
     switch (self->run.activity) {
     case P2PI_LISTENING:
@@ -501,6 +509,8 @@ void
 p2pi_machine_gradient(p2pi_machine *self, size_t layer)
 {
     self->run.point.data = NULL;
-    if (self->node.phase == P2PI_RUNNING)
+    if (p2pi_machine_checks(self))
+        p2pi_verdict_gradient(self, layer);
+    else if (self->node.phase == P2PI_RUNNING)
         p2pi_engine_gradient(self->engine, layer);
 }

@@ -4,6 +4,7 @@
 #include "base/spec.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/engine_setup.h"
+#include "node/protocol/node_verdict.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/rounds.h"
 #include "node/protocol/start_model.h"
@@ -85,7 +86,7 @@ own_numbers(p2pi_machine *self, p2pi_numbers *out)
 
     if (st != P2P_OK)
         return st;
-    if (p2pi_ending_prepare(self) != P2P_OK)
+    if (p2pi_verdict_prepare(self) != P2P_OK)
         return P2P_ENOMEM;
     if ((out->count = p2pi_engine_agreement(self->engine, &values)) > P2PI_AGREE_MAX - 2)
         return p2p_fail(P2P_ENOTSUP, "method %s: agrees on %zu numbers: at most %d", method, out->count,

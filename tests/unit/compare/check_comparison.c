@@ -43,7 +43,7 @@ START_TEST(the_interval_of_a_median_has_order_statistics)
 }
 END_TEST
 
-static p2p_verdict
+static p2p_ranking
 verdict_of_constants(double a, double b, int or_equal)
 {
     return p2p_paired_less((double[]){ a, a, a }, (double[]){ b, b, b }, 3, or_equal);

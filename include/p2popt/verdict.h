@@ -1,0 +1,49 @@
+/* The verdict of a run: whether its result solves the problem, and the evidence. p2popt-verdict(7) has the rules. */
+#ifndef P2POPT_VERDICT_H
+#define P2POPT_VERDICT_H
+
+#include <p2popt/option.h>
+#include <p2popt/status.h>
+#include <stdint.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** What is known about the result of a run. */
+typedef enum {
+    P2P_UNCHECKED,    /* the run had no tolerance, was stopped, or has not ended */
+    P2P_APPROXIMATE,  /* the method is inexact, or has minibatches, a neural network or a robust aggregator */
+    P2P_CONVERGED,    /* the result has met the tolerance */
+    P2P_NOT_CONVERGED /* the run has ended before it met its tolerance */
+} p2p_outcome;
+
+/** The meaning of the figure of a check. */
+typedef enum {
+    P2P_MEASURE_NONE,    /* no check has given a figure */
+    P2P_MEASURE_BOUND,   /* an upper bound on f(x) - f* */
+    P2P_MEASURE_RESIDUAL /* a relative residual. It has no units, and is no bound on the error */
+} p2p_measure;
+
+/** The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. */
+typedef struct {
+    p2p_outcome outcome;
+    p2p_measure measure;
+    double figure;
+    double tolerance;   /* that applies to the figure, also if the swarm key is auto */
+    double duality_gap; /* of a game on a bounded set */
+    uint32_t limit;     /* maximum number of rounds, also if the swarm key is auto */
+    int no_better;      /* 1: the result is no better than the start */
+    char layer[32];     /* name of the layer with the largest residual; "": the vector was measured as a whole */
+} p2p_verdict;
+
+/** Returns "unchecked", "approximate", "converged" or "not converged". */
+P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
+
+/** Describe a verdict in one line, such as "converged: relative residual 4e-07 (no bound on the error)". */
+P2P_API p2p_text p2p_verdict_text(const p2p_verdict *self);
+
+#ifdef __cplusplus
+}
+#endif
+#endif

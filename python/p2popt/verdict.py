@@ -1,0 +1,43 @@
+"""The verdict of a run; see p2popt-verdict(7)."""
+
+import dataclasses
+import warnings
+from typing import Any
+
+from ._library import ffi, lib, text
+
+
+class ToleranceWarning(RuntimeWarning):
+    """A run has not converged: it has ended before it met its tolerance."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Verdict:
+    """The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. `str` gives one line."""
+
+    outcome: str  #: "converged", "not converged", "approximate" or "unchecked"
+    measure: str | None  #: "bound" on f - f*, or relative "residual", which is no bound on the error
+    figure: float  #: in this measure
+    tolerance: float  #: that applies to the figure
+    duality_gap: float  #: of a game on a bounded set
+    layer: str | None  #: with the largest residual
+    no_better: bool  #: the result is no better than the start
+    sizes: tuple[float, ...]  #: at a `Node`: the size X of each block of the residual
+    _text: str = dataclasses.field(repr=False)
+
+    def __str__(self) -> str:
+        return self._text
+
+
+def verdict_of(v: Any, sizes: tuple[float, ...] = ()) -> Verdict:
+    """Copy a p2p_verdict."""
+    line = lib.p2p_verdict_text(ffi.addressof(v))
+    words = text(lib.p2p_outcome_name(v.outcome)), (None, "bound", "residual")[v.measure]
+    layer = ffi.string(v.layer).decode(errors="ignore") or None
+    return Verdict(*words, v.figure, v.tolerance, v.duality_gap, layer, bool(v.no_better), sizes, text(line.s))
+
+
+def warn_unless_converged(verdict: Verdict, rounds: int, stacklevel: int) -> None:
+    """Runs without a tolerance cause no warning."""
+    if verdict.outcome == "not converged":
+        warnings.warn(f"after {rounds} rounds, {verdict}", ToleranceWarning, stacklevel=stacklevel + 1)

@@ -1,0 +1,200 @@
+"""The verdicts of own loops and of solve. The residual is computed again from the formulas of p2popt-verdict(7)."""
+
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+pytestmark = pytest.mark.filterwarnings("error")
+
+NODES, DIM = 3, 6
+RANDOM = np.random.default_rng(5)
+ROOTS = np.eye(DIM) + RANDOM.normal(size=(NODES, DIM, DIM)) / 5
+HESSIANS = ROOTS @ ROOTS.transpose(0, 2, 1)
+SKEW = np.kron([[0, 1], [-1, 0]], np.eye(3))
+OFFSETS = RANDOM.normal(size=(NODES, DIM))
+HALVES = {"u": (3,), "v": (3,)}
+
+
+def run(gradient, start=np.zeros(DIM), node={}, **settings):
+    """Returns the results of all nodes, the node of rank 0, and the rounds in which it got its requests."""
+
+    def work(swarm, rank):
+        x, g, requests = np.array(start), np.zeros_like(start), []
+        with p2popt.Node(swarm, x, g, **{"smoothness": 4, **node}) as member:
+            while member.next():
+                requests.append(member.round)
+                g[:] = gradient(x, rank, member)
+        return x, member, requests
+
+    results = p2popt.simulate(NODES, **settings).run(work)
+    return [x for x, _, _ in results], *results[0][1:]
+
+
+def affine(matrices, offsets=OFFSETS):
+    return lambda x, rank, _node=None: matrices[rank] @ x + offsets[rank]
+
+
+def residual(gradient, x, blocks=1, project=lambda x: x, prox=None):
+    def rms(v):
+        return np.repeat(np.sqrt((v.reshape(-1, blocks, DIM // blocks) ** 2).mean((0, 2))), DIM // blocks)
+
+    k = np.arange(DIM)
+    probe = project(x + 1e-3 * rms(x) * (-1) ** k * (1 + np.sin(k * k) / 2))
+    at_x, at_probe = (np.array([gradient(point, rank) for rank in range(NODES)]) for point in (x, probe))
+    step = rms(x) / (rms(at_probe - at_x) / 1e-3)
+    y = x - step * at_x.mean(0)
+    return max(rms(x - (prox(y, step) if prox else project(y))) / rms(x))
+
+
+@pytest.mark.parametrize("size, force", [(1, 1), (1e-6, 1e6), (1e6, 1e-6)])
+def test_a_minimisation_without_mu_converges_in_any_units(size, force):
+    gradient = affine(HESSIANS * force / size, OFFSETS * force)
+    points, node, _ = run(gradient, node={"smoothness": 4 * force / size})
+    verdict = node.verdict
+    assert (verdict.outcome, verdict.measure, verdict.tolerance, node.end) == (
+        "converged",
+        "residual",
+        1e-9,
+        "tolerance",
+    )
+    assert verdict.figure == pytest.approx(residual(gradient, points[0]), rel=1e-3, abs=0) and verdict.figure <= 1e-9
+    assert "no bound on the error" in str(verdict)
+    assert_allclose(points, [size * np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0))] * NODES, atol=1e-7 * size)
+
+
+def test_the_prox_has_the_step_size_of_each_layer():
+    points, node, _ = run(affine(HESSIANS), node={"set": "l1:lambda=0.1", "layers": HALVES}, tolerance=1e-4)
+    shrink = lambda y, step: np.sign(y) * np.maximum(abs(y) - 0.1 * step, 0)
+    assert node.verdict.outcome == "converged"
+    assert node.verdict.figure == pytest.approx(
+        residual(affine(HESSIANS), points[0], 2, prox=shrink), rel=1e-3, abs=0
+    )
+
+
+def test_mu_gives_a_bound():
+    mu = np.linalg.eigvalsh(HESSIANS).min()
+    points, node, _ = run(affine(HESSIANS), node={"convexity": mu}, tolerance=1e-8)
+    mean = HESSIANS.mean(0) @ points[0] + OFFSETS.mean(0)
+    assert (node.verdict.outcome, node.verdict.measure) == ("converged", "bound")
+    assert node.verdict.figure == pytest.approx(mean @ mean / (2 * mu), rel=1e-6, abs=0)
+
+
+def test_a_game_on_a_box_has_a_residual_and_a_duality_gap():
+    operator, clip = affine(HESSIANS / 4 + SKEW), lambda x: np.clip(x, -1, 1)
+    node = {"game": True, "layers": HALVES, "lower": -1, "upper": 1}
+    (z, *_), node, _ = run(operator, node=node, method="cold-vi")
+    mean = np.mean([operator(z, rank) for rank in range(NODES)], 0)
+    assert (node.verdict.outcome, node.verdict.tolerance) == ("converged", 1e-6)
+    assert node.verdict.figure == pytest.approx(residual(operator, z, 2, clip), rel=1e-3, abs=0)
+    assert node.verdict.duality_gap == pytest.approx(mean @ z + abs(mean).sum(), rel=1e-3, abs=0)
+
+
+@pytest.mark.parametrize("dtype", [np.float32, np.float64])
+def test_a_solution_at_zero_is_found(dtype):
+    points, node, _ = run(affine(HESSIANS, OFFSETS - OFFSETS.mean(0)), np.ones(DIM, dtype))
+    assert node.verdict.outcome == "converged" and abs(points[0]).max() < (1e-4 if dtype == np.float32 else 1e-9)
+
+
+def test_a_bound_reaches_machine_precision_at_zero():
+    _, node, _ = run(affine(HESSIANS, 0 * OFFSETS), np.ones(DIM), {"convexity": 0.1})
+    assert node.verdict.outcome == "converged" and 1e-45 < node.verdict.figure < 1e-30
+
+
+def test_a_game_without_a_solution_names_the_layer():
+    operator, node = affine([np.diag([1.0] * 3 + [0] * 3)] * NODES), {"game": True, "layers": HALVES}
+    with pytest.warns(p2popt.ToleranceWarning, match='relative residual .* layer "v", tolerance 1e-06'):
+        run(operator, node=node, method="frb:step=0.1", topology="star", rounds=100, tolerance="auto")
+
+
+def test_a_limit_of_rounds_that_comes_first_is_reported():
+    with pytest.warns(p2popt.ToleranceWarning, match="after 30 rounds, not converged: relative residual"):
+        _, node, _ = run(affine(HESSIANS), rounds=30, tolerance="auto")
+    assert node.verdict.figure > 1e-9
+
+
+@pytest.mark.parametrize(
+    "settings, outcome",
+    [({"rounds": 40}, "unchecked"), ({"method": "dgd", "compressor": "identity"}, "approximate")],
+)
+def test_other_runs_get_their_rounds_and_no_further_requests(settings, outcome):
+    _, node, requests = run(affine(HESSIANS), **settings)
+    assert node.verdict.outcome == outcome and node.round == settings.get("rounds", 1000)
+    assert [round for round in requests if round > 0] == list(range(1, node.round))
+
+
+def test_minibatches_at_one_node_end_the_checks(caplog):
+    """The round chooses the minibatch, so a repeat in the same round would not show it."""
+
+    def gradient(x, rank, node):
+        return affine(HESSIANS)(x, rank) + (rank == 0) * np.random.default_rng(node.round).normal(size=DIM) / 100
+
+    _, node, requests = run(gradient, method="cold:step=0.1")
+    assert node.round == 1000 and node.verdict.outcome == "approximate" and len(requests) <= 1004
+    assert not caplog.records
+
+
+def test_programs_stay_in_step_during_the_checks():
+    def gradient(x, rank, node):
+        assert node.mean([rank, node.round]).tolist() == [1, node.round]
+        return affine(HESSIANS)(x, rank)
+
+    assert run(gradient, topology="path", tolerance=1e-3)[1].verdict.outcome == "converged"
+
+
+def test_a_probe_outside_the_domain_does_not_end_the_run():
+    def gradient(x, rank, _node):
+        return np.where((x > 1.0002) & (np.arange(DIM) == 0), np.nan, x - 1)
+
+    node = {"layers": {"a": (1,), "b": (5,)}}
+    points, node, _ = run(gradient, node=node, method="gd:step=0.5", topology="star", rounds=200, tolerance="auto")
+    assert node.verdict.outcome == "converged"
+    assert_allclose(points, 1)
+
+
+def test_a_robust_model_that_has_not_moved_is_reported(caplog):
+    settings = dict(method="gd", topology="complete", aggregator="median", rounds=5)
+    _, node, _ = run(lambda x, rank, _node: np.eye(DIM)[rank], **settings)
+    assert node.verdict.no_better and "no better than the start" in caplog.text
+    assert not run(affine(HESSIANS), **settings)[1].verdict.no_better
+
+
+ROWS = RANDOM.normal(size=(40, 3))
+LABELS = ROWS @ [1, -2, 3] + RANDOM.normal(size=40)
+
+
+@pytest.mark.parametrize("unit", [1e-8, 1e8])
+def test_the_default_tolerance_of_solve_is_relative(unit):
+    fit = p2popt.solve(ROWS, unit * LABELS, "least-squares", 4, method="cold")
+    assert (fit.verdict.outcome, fit.verdict.measure) == ("converged", "bound")
+    assert_allclose(fit.x / unit, np.linalg.lstsq(np.c_[ROWS, np.ones(40)], LABELS, None)[0], atol=1e-6)
+
+
+@pytest.mark.parametrize("method", ["cold", "proximal-newton"])
+def test_a_tolerance_in_large_units_does_not_loosen_the_residual_of_a_flat_problem(method):
+    rows, settings = np.c_[ROWS, ROWS[:, 0]], {"tolerance": 100} if method == "cold" else {"topology": "complete"}
+    fit = p2popt.solve(rows, LABELS, "lasso:lambda=0.1", 4, method=method, **settings)
+    assert fit.verdict.outcome == "converged" and fit.verdict.measure != "bound" and abs(fit.gap) < 1e-12
+
+
+def test_an_intercept_that_is_rounding_noise_has_converged():
+    rows = np.c_[ROWS, ROWS[:, 0]]
+    fit = p2popt.solve(rows - rows.mean(0), LABELS - LABELS.mean(), "lasso:lambda=0.1", 1, method="gd")
+    assert (fit.verdict.outcome, fit.verdict.measure) == ("converged", "residual") and fit.rounds < 1000
+
+
+def test_a_hopeless_run_ends_early_with_the_figure_of_its_result():
+    with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
+        fit = p2popt.solve(ROWS, LABELS, "ridge:lambda=1,intercept=no", 2, method="cold:step=1e-6", report_every=0)
+    gradient = ROWS.T @ (ROWS @ fit.x - LABELS) / len(ROWS) + fit.x
+    mu = 1 + np.mean([np.linalg.eigvalsh(half.T @ half / len(half))[0] for half in np.split(ROWS, 2)])
+    assert fit.end == "rounds" and 10000 <= fit.rounds < 12000
+    assert fit.verdict.figure == pytest.approx(gradient @ gradient / (2 * mu), rel=1e-5)
+
+
+def test_solve_says_that_an_attack_has_spoilt_the_model():
+    fit = p2popt.solve(
+        ROWS, LABELS, "ridge", 4, method="gd", topology="star", rounds=5, byzantine="sign-flip:scale=9@1"
+    )
+    assert fit.verdict.outcome == "approximate" and str(fit.verdict).endswith("no better than the start")

@@ -1,0 +1,47 @@
+/*
+ * The relative residual of a point x. It needs no constant of the problem, has no units, and is no bound on the error.
+ * F is the mean gradient or operator, and P the prox of the problem. With root mean squares in each block:
+ *
+ *     X = |x|
+ *     G = |F_i(P(x + 0.001 X s)) - F_i(x)| / 0.001     over all nodes, with s_k = (-1)^k (1 + sin(k^2) / 2)
+ *     r = largest |x - P(x - (X / G) F(x))| / X        of the blocks
+ *
+ * G is the change of F if x changes by its own size. The irregular s lies in no null space that a problem is likely to
+ * have. The blocks are the layers, unless the prox joins them. p2popt-verdict(7) has the cases in which X or G vanishes.
+ *
+ * Source of the natural residual: Facchinei, Pang, Finite-Dimensional Variational Inequalities, 2003, 1.5.
+ */
+#ifndef P2PI_RESIDUAL_H
+#define P2PI_RESIDUAL_H
+
+#include "problem/problems.h"
+
+/** X of a block, and the largest |x| so far. It begins zeroed. */
+typedef struct {
+    double size, largest;
+} p2pi_block_size;
+
+/** Squared norms in a block, which the nodes add up: of F_i(x), and of its change at the probe. */
+typedef struct {
+    double gradient, change;
+} p2pi_block_sums;
+
+typedef struct {
+    double residual;
+    size_t block; /* that has it */
+} p2pi_residual;
+
+/** Returns the length of the arrays `sizes` and `sums` below: 1, or the number of layers. */
+size_t p2pi_residual_blocks(const p2p_problem *problem);
+/** Returns the residual that the tolerance auto stands for. */
+double p2pi_residual_goal(const p2p_problem *problem);
+
+/** Update the sizes with x, and set y to the point of the probe. Errors of the prox. */
+p2p_status p2pi_residual_probe(p2p_problem *problem, p2p_view x, p2pi_block_size *sizes, p2p_vec y);
+/** Add the gradients of one node, at x and at the probe. A block that is not finite at the probe adds no change. */
+void p2pi_residual_add(const p2p_problem *problem, p2p_view at_x, p2p_view at_probe, p2pi_block_sums *sums);
+/** Compute the residual from the mean gradient g. weight: of the nodes in the sums. Errors of the prox. */
+p2p_status p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_size *sizes,
+                            const p2pi_block_sums *sums, double weight, p2p_vec work, p2pi_residual *out);
+
+#endif
