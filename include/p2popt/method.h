@@ -168,16 +168,23 @@ enum {
      * all rounds. One of them is gossip with references. `send` sets m->dual_gain, and `receive` uses this gossip for one
      * Laplacian with dual vectors. A node that is late leaves out rounds, so m->round may grow by more than 1.
      */
-    P2P_METHOD_PATIENT = 16384
+    P2P_METHOD_PATIENT = 16384,
+    /**
+     * A robust aggregator protects the method: all vectors pass it, and no dual vector, tracker or error feedback
+     * accumulates the part of an attack that is left. The swarm key `tolerate` refuses other methods. With a game, the
+     * method must send its operators of round 0 to a root without compression.
+     */
+    P2P_METHOD_ROBUST = 32768
 };
 
 /** The result of a method that tests its iterate itself. It must be equal at all nodes. */
 typedef struct {
-    double bound;  /* upper bound on f(x) - f*; NaN: there is none */
-    double value;  /* f(x), if there is a bound */
-    size_t nodes;  /* whose data both numbers include */
-    int converged; /* further rounds will not change x. Only then can the bound end the run */
-    p2p_fit fit;   /* if x is the solution of a regression; else fit.rows is 0 */
+    double bound;                /* upper bound on f(x) - f*; NaN: there is none */
+    double value;                /* f(x), if there is a bound */
+    size_t nodes;                /* whose data both numbers include */
+    int converged;               /* further rounds will not change x. Only then can the bound end the run */
+    p2p_fit fit;                 /* if x is the solution of a regression; else fit.rows is 0 */
+    p2p_view prices, warm_start; /* with P2P_METHOD_LOCAL: as in p2p_report. They belong to this node */
 } p2p_conclusion;
 
 /** Description of a method. Its other properties follow from the collectives that start opens. */

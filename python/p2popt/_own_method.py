@@ -20,7 +20,7 @@ from ._member import Member, Registration, vector_of
 from ._rounds import NOTHING, Context, Exchange, Gradient, Round
 from .errors import InvalidArgument, check, keep
 
-_TRAITS = {name: getattr(lib, f"P2P_METHOD_{name.upper()}") for name in ("exact", "games", "prox", "push")}
+_TRAITS = {name: getattr(lib, f"P2P_METHOD_{name.upper()}") for name in ("exact", "games", "prox", "push", "robust")}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,7 +43,8 @@ class Method(Member):
 
     Args:
         name: the name in specs. Begin it with "my-". Without a name, the class is only a base of other classes.
-        traits: "prox": it keeps x in the set of the problem. "games": it solves games. "push": it accepts directed
+        traits: "prox": it keeps x in the set of the problem. "games": it solves games. "robust": `tolerate` accepts it,
+            because a robust aggregator protects it. "push": it accepts directed
             graphs. "exact": its fixed point is the optimum, so the node warns of settings that prevent this.
     """
 

@@ -52,8 +52,8 @@ def test_gradients_with_bounds_and_private_entries():
 
 def test_slow_gradient_steps_on_a_private_entry_are_not_reached():
     nodes = [LocalProblem(2, grad=lambda x: [x[0], 1e-4 * (x[1] - 1)], smoothness=1, share=[1])] * 2
-    with pytest.warns(p2popt.ToleranceWarning, match="the residual is 0.0001.* after 60 rounds"):
-        assert solve_local(nodes, rounds=60)[0].end == "rounds"
+    with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
+        assert solve_local(nodes, rounds=60, tolerance=1e-6)[0].end == "rounds"
 
 
 def test_each_process_runs_its_own_node(tmp_path):
@@ -82,9 +82,9 @@ def test_errors_of_a_run():
 @pytest.mark.parametrize(
     "settings, message",
     [
-        ({"method": "cold"}, "the problem has local variables; use admm"),
+        ({"method": "cold"}, "the problem has local variables; use method admm$"),
         ({"aggregator": "median", "topology": "complete"}, "the problem has local variables; use mean"),
-        ({"tolerate": 1}, "the problem has local variables; use mean"),
+        ({"tolerate": 1}, "tolerate cannot protect local variables"),
         ({"topology": "matchings"}, "use a constant undirected topology"),
     ],
 )

@@ -172,7 +172,7 @@ def test_ctrl_c_ends_an_endless_run(monkeypatch):
 
 def test_tolerate_minimises_the_objective_of_the_limited_weights():
     result = p2popt.solve(X[:100], Y[:100], RIDGE, nodes=5, tolerate=1, rows="2000,600,300,120,60")
-    weights = np.repeat(np.r_[0.499, 0.501 * np.array([600, 300, 120, 60]) / 1080], 20) / 20
+    weights = np.repeat(np.array([480, 480, 300, 120, 60]) / 1440, 20) / 20
     rows, labels = X[:100], Y[:100]
     best = np.linalg.solve(rows.T * weights @ rows + 0.1 * np.eye(6), rows.T * weights @ labels)
     assert result.method.startswith("byz-ef21") and result.end == "rounds"

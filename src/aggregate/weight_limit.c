@@ -5,8 +5,7 @@
 #include <math.h>
 #include <string.h>
 
-/* The maximum weight of f nodes. It is still below one half if it is printed with three digits. */
-static const double ceiling = 0.499;
+static const double ceiling = 1.0 / 3; /* of the weight of f nodes */
 
 /* The weights ascend. The loop cuts the k largest ones, until their limit is not below the next weight. */
 static double
@@ -25,7 +24,7 @@ find_limit(size_t count, size_t f, const double *sorted)
 
         all -= sorted[count - k];
         top = k < f ? top - sorted[count - k] : 0;
-        if (slope > 0 && (ceiling * all - top) / slope >= sorted[count - k - 1])
+        if (slope > 1e-9 && (ceiling * all - top) / slope >= sorted[count - k - 1])
             return (ceiling * all - top) / slope;
     }
     return 0;

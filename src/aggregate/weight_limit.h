@@ -1,5 +1,6 @@
 /*
- * No rule protects against nodes that hold half of the weight. The largest weights are therefore cut to a common limit.
+ * The harm of Byzantine nodes grows with their weight, without a bound near one half. The largest weights are therefore
+ * cut to a common limit.
  *
  * Source: Portnoy, Tirosh, Hendler, Applied Sciences 12(17), 2022, arXiv:2004.04986.
  */
@@ -9,7 +10,7 @@
 #include <stddef.h>
 
 /**
- * Cut the weights to the largest limit at which any f of them hold at most 49.9 %, and scale them to the sum 1.
+ * Cut the weights to the largest limit at which any f of them hold at most a third, and scale them to the sum 1.
  * If no limit achieves this, they become equal.
  *
  * @param weight count numbers >= 0.

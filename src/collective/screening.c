@@ -63,8 +63,8 @@ p2pi_screening_for_gossip(p2pi_screening *self, p2p_view shape, p2pi_states *sta
 
     if (self->robust && p2pi_aggregator_is_for_gradients(self->spec))
         return p2p_fail(P2P_ENOTSUP,
-                        "aggregator \"%s\" compares the lengths of gradients, but a gossip method mixes models: use "
-                        "method byz-ef21, or aggregator trimmed-mean",
+                        "aggregator \"%s\" compares the lengths of gradients, but a gossip method mixes models; use "
+                        "aggregator trimmed-mean",
                         self->spec);
     self->gossip = self->robust;
     if (!self->robust || self->rule != NULL)
@@ -119,6 +119,24 @@ p2pi_screen_neighbours(p2pi_screening *self, const p2pi_state *vectors, p2p_vec 
     return st;
 }
 
+/* A node judges only the entries that it has itself, so a Byzantine node cannot invent one that ends the run. */
+static p2p_status
+check_owners(const p2pi_screening *self, p2p_view own, size_t count)
+{
+    for (size_t k = 0; k < own.dim && count > self->few_owners; k++) {
+        size_t owners = 0;
+
+        for (size_t i = 0; i < count; i++)
+            owners += p2p_vec_get(self->vectors[i], k) != 0;
+        if (owners <= self->few_owners && p2p_vec_get(own, k) != 0)
+            return p2p_fail(P2P_ENOTSUP,
+                            "tolerate cannot protect this game: only %zu of %zu operators %s entry %zu, so the other "
+                            "nodes cannot check it; leave tolerate out, or accept this by `own-entries` allow",
+                            owners, count, owners > 1 ? "have" : "has", k);
+    }
+    return P2P_OK;
+}
+
 /* The first vector takes the place of the aggregator's own one, which the aggregator cannot refuse. */
 p2p_status
 p2pi_screen_all(p2pi_screening *self, const p2pi_state *vectors, p2p_vec z)
@@ -142,5 +160,8 @@ p2pi_screen_all(p2pi_screening *self, const p2pi_state *vectors, p2p_vec z)
     }
     for (size_t i = 0; i < count; i++)
         self->weights[i] /= total;
+    if (g->round == 0 && self->few_owners > 0 &&
+        check_owners(self, p2p_view_of(p2pi_state_of(vectors, g->degree)), count) != P2P_OK)
+        return P2P_ENOTSUP;
     return count > 0 ? apply(self, count, z) : P2P_OK;
 }

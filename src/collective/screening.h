@@ -18,6 +18,7 @@ typedef struct {
     int gossip;           /* it is robust, and replaces the weighted mean of neighbours */
     p2p_aggregator *rule; /* NULL: the mean, or only the root needs it */
     const double *sites;  /* weight of each node at a root; borrowed. NULL: they are equal */
+    size_t few_owners;    /* as in p2pi_engine_config */
     p2p_view *vectors;    /* scratch: the arguments of the rule, */
     double *weights;
     size_t *members;         /* and their senders */

@@ -30,6 +30,7 @@ typedef struct {
     p2pi_storage storage;
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
     const double *weights;        /* of all nodes, for the aggregator of a root; NULL: equal */
+    size_t few_owners;            /* round 0: a root refuses an entry that at most this many vectors have */
     double gradient_factor;       /* multiplies each gradient; 0: none */
     p2p_view start;               /* x_0; no data: that of the problem */
     p2p_vec gradient;             /* the driver computes gradients into it; no data: the engine uses the problem */

@@ -25,8 +25,8 @@ declared_compressor(const p2pi_part *part, unsigned has)
                         method->entry.name, part->configured);
     if (!(method->traits & P2P_METHOD_RANGE) && (has & P2P_ABSOLUTE) && !(has & (P2P_CONTRACTIVE | P2P_UNBIASED)))
         return p2p_fail(P2P_ENOTSUP,
-                        "compressor \"%s\" needs a scale from the method: method \"%s\" has none; use "
-                        "dyna-cold, or a compressor that sends its scale, such as sign",
+                        "compressor \"%s\" needs a scale from the method: method \"%s\" has none; use a compressor "
+                        "that sends its scale, such as sign",
                         part->configured, method->entry.name);
     if (has & P2P_TRACKED)
         return p2p_fail(P2P_ENOTSUP,
@@ -45,7 +45,7 @@ declared_topology(const p2pi_part *part)
     if ((has & P2P_TOPOLOGY_PUSH) && !(wants & P2P_METHOD_PUSH))
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\" needs weights whose rows and columns sum to 1: those of the directed topology "
-                        "\"%s\" do not; use sgp",
+                        "\"%s\" do not",
                         method, topology);
     if ((has & P2P_TOPOLOGY_PAIRS) && part->comm.screening.robust)
         return p2p_fail(P2P_ENOTSUP,
@@ -55,7 +55,7 @@ declared_topology(const p2pi_part *part)
     if ((wants & P2P_METHOD_PAIRS) && !(has & P2P_TOPOLOGY_PAIRS))
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\" takes the mean with one other node per round: topology \"%s\" has no such "
-                        "rounds; use topology one-peer or matchings, or method dgd",
+                        "rounds; use topology one-peer or matchings",
                         method, topology);
     return P2P_OK;
 }
@@ -67,15 +67,13 @@ declared_variables(const p2pi_part *part)
     const int has = p2p_local_table(part->context.problem) != NULL;
 
     if (has && !wants)
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" needs one common vector: the problem has local variables; use admm",
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs one common vector: the problem has local variables",
                         part->setting.method);
     if (wants && !has)
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"%s\" needs a problem with local variables: problem \"%s\" has one common vector; use "
-            "cold, or see p2popt-local(7)",
-            part->setting.method, p2p_problem_spec(part->context.problem));
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"%s\" needs a problem with local variables, as in p2popt-local(7): problem \"%s\" "
+                        "has one common vector",
+                        part->setting.method, p2p_problem_spec(part->context.problem));
     if (has && part->comm.screening.robust)
         return p2p_fail(P2P_ENOTSUP,
                         "aggregator \"%s\" compares the vectors of nodes: the problem has local variables; use mean",
@@ -86,7 +84,6 @@ declared_variables(const p2pi_part *part)
 static p2p_status
 declared_problem(const p2pi_part *part)
 {
-    static const char for_games[] = "or, on topology star or complete, extragradient, frb or masha1";
     const char *method = part->setting.method, *problem = p2p_problem_spec(part->context.problem);
     const unsigned wants = part->method->traits, has = p2p_problem_flags(part->context.problem);
     const int game = (has & P2P_PROBLEM_GAME) != 0;
@@ -94,13 +91,10 @@ declared_problem(const p2pi_part *part)
     if (wants & P2P_METHOD_CONSENSUS)
         return P2P_OK;
     if (game && !(wants & P2P_METHOD_GAMES))
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" minimises: problem \"%s\" is a game; use cold-vi, gt-ogda, %s",
-                        method, problem, for_games);
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" minimises: problem \"%s\" is a game", method, problem);
     if ((has & P2P_PROBLEM_PROX) && !(wants & P2P_METHOD_PROX))
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" has no proximal step: problem \"%s\" has a set or a regulariser; use %s, %s",
-                        method, problem, game ? "cold-vi" : "cold or nids",
-                        game ? for_games : "or, on topology star or complete, gd, diana or ef21");
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" has no proximal step: problem \"%s\" has a set or a regulariser",
+                        method, problem);
     return P2P_OK;
 }
 
@@ -108,7 +102,7 @@ const char *
 p2pi_obstacle_to_patience(const p2pi_part *part)
 {
     if (!(part->method->traits & P2P_METHOD_PATIENT))
-        return "the method needs every message in its round; use cold, dyna-cold or acold";
+        return "the method needs every message in its round";
     if (part->comm.screening.robust)
         return "a robust aggregator needs all neighbours, because an attacker could choose who is late";
     if (part->comm.filter != NULL)
@@ -142,13 +136,12 @@ used_compressor(const p2pi_part *part, unsigned has)
 {
     if (!(part->uses & P2PI_USES_COMPRESSOR) && !(has & P2P_LOSSLESS))
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" needs uncompressed vectors, but compressor \"%s\" is lossy; use identity, or "
-                        "a method with references (cold, lead, choco)",
+                        "method \"%s\" needs uncompressed vectors, but compressor \"%s\" is lossy; use identity",
                         part->setting.method, part->configured);
     if ((part->uses & P2PI_USES_RANGE) && !(has & P2P_ABSOLUTE))
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\" needs a quantiser for a range that all nodes know, such as binary: "
-                        "compressor \"%s\" sends its own scale; use it with cold",
+                        "compressor \"%s\" sends its own scale",
                         part->setting.method, part->configured);
     return P2P_OK;
 }
@@ -161,7 +154,7 @@ used_topology(const p2pi_part *part)
     if ((part->uses & P2PI_USES_DUALS) && part->setting.topology != 0)
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\" ties its duals to one symmetric W: topology \"%s\" changes from round to "
-                        "round; use gt, cgt, beer, choco or dgd",
+                        "round",
                         method, topology);
     return P2P_OK;
 }
@@ -194,22 +187,18 @@ used_aggregator(const p2pi_part *part)
     const char *method = part->setting.method;
 
     if (s->robust && !(part->uses & P2PI_USES_RULE))
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"%s\" supports only the mean: aggregator \"%s\" works with robust-gossip, "
-            "robust-choco and other gossip methods, and at a root with byz-ef21, rosdhb, gd, dqsgd, dcgd, "
-            "ef-sgd, dasha, sgda-ra, m-sgda-ra and seg-ra",
-            method, s->spec);
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" supports only the mean, and not aggregator \"%s\"", method,
+                        s->spec);
     if (s->gossip && count_screened(part) > 1 && p2pi_screening_has_memory(s))
         return p2p_fail(P2P_ENOTSUP,
                         "aggregator \"%s\" starts from its previous result: method \"%s\" combines more than one "
-                        "kind of vector; use geomed, or method robust-gossip or robust-choco",
+                        "kind of vector; use geomed",
                         s->spec, method);
     if (accumulates_bias(part) && part->setting.batch > 0)
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" accumulates the bias of aggregator \"%s\" on minibatches, and diverges; use "
-                        "robust-gossip or robust-choco, or batch 0",
-                        method, s->spec);
+        return p2p_fail(
+            P2P_ENOTSUP,
+            "method \"%s\" accumulates the bias of aggregator \"%s\" on minibatches, and diverges; use batch 0",
+            method, s->spec);
     return P2P_OK;
 }
 
@@ -223,9 +212,7 @@ used_channel(const p2pi_part *part)
 
     if (part->comm.channel == NULL || (uses & P2PI_USES_SUMS) || mixes)
         return P2P_OK;
-    return p2p_fail(P2P_ENOTSUP,
-                    "method \"%s\" does not use sums of signals: with a channel use laser, zsgd, signum or another "
-                    "method over an all-reduce, or over neighbours dgd",
+    return p2p_fail(P2P_ENOTSUP, "method \"%s\" does not use sums of signals, which a channel needs",
                     part->setting.method);
 }
 
@@ -235,8 +222,7 @@ used_pace(const p2pi_part *part)
 {
     if (part->paced && !(part->uses & P2PI_USES_PACE))
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\" cannot fill rounds of a fixed time with local steps: leave out every, or use "
-                        "local-sgd, fedcom, qsparse-local, fedcomgate, scaffold, diloco or sparseloco",
+                        "method \"%s\" cannot fill rounds of a fixed time with local steps; leave out every",
                         part->setting.method);
     if (part->paced && (part->comm.channel != NULL || part->comm.filter != NULL))
         return p2p_fail(P2P_ENOTSUP, "%s would falsify the work that a node reports: leave out every",
@@ -253,8 +239,8 @@ warn_if_inexact(p2pi_part *part)
 
     if (accumulates_bias(part))
         p2pi_text_append(cause.s, sizeof cause.s,
-                         "aggregator \"%s\", and accumulates the part of an attack that passes it; use robust-gossip "
-                         "or robust-choco",
+                         "aggregator \"%s\", and accumulates the part of an attack that passes it; the key tolerate "
+                         "allows only methods that do not",
                          s->spec);
     else if (s->robust)
         p2pi_text_append(cause.s, sizeof cause.s, "aggregator \"%s\", even without an attack", s->spec);

@@ -164,10 +164,8 @@ start_method(p2pi_part *part, unsigned compressor_traits)
     if (p2p_is_auto(part->options->slowing))
         part->options->slowing = part->context.decay;
     if (st == P2P_OK && part->comm.storage > P2PI_STORE_FULL && part->comm.compact == NULL)
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "state %s would have no effect on method \"%s\": expected state auto, or method choco or cold",
-            p2pi_storage_name(part->comm.storage), part->setting.method);
+        return p2p_fail(P2P_ENOTSUP, "state %s would have no effect on method \"%s\"; use state auto",
+                        p2pi_storage_name(part->comm.storage), part->setting.method);
     return st == P2P_OK ? p2pi_fits_started(part, compressor_traits) : st;
 }
 
@@ -184,6 +182,7 @@ start_part(p2pi_part *part, const p2pi_engine_config *config)
                                    &compressor)) != P2P_OK)
         return st;
     part->comm.screening.sites = config->weights;
+    part->comm.screening.few_owners = config->few_owners;
     part->paced = config->paced;
     part->gradient_factor = config->gradient_factor > 0 ? config->gradient_factor : 1;
     part->compressor = part->configured = p2p_compressor_spec(compressor);

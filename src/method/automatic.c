@@ -174,8 +174,7 @@ p2pi_need_all_samples(const p2p_context *m)
 {
     if (m->setting->batch == 0)
         return P2P_OK;
-    return p2p_fail(P2P_ENOTSUP,
-                    "method \"%s\" amplifies the noise of minibatches: batch %zu: expected 0; or use cold",
+    return p2p_fail(P2P_ENOTSUP, "method \"%s\" amplifies the noise of minibatches: batch %zu: expected 0",
                     m->setting->method, m->setting->batch);
 }
 
@@ -219,7 +218,7 @@ p2pi_mixing_step(p2p_context *m, double factor, double limit, double steps)
         return st;
     return p2p_fail(P2P_ENOTSUP,
                     "method \"%s\": the noise of the channel grows with the iterate, and step=auto cannot damp it; "
-                    "multiply the power by more than %.3g, use allreduce on a star, or give a step",
+                    "multiply the power by more than %.3g, or give a step",
                     m->setting->method, excess);
 }
 

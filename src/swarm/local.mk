@@ -1,4 +1,5 @@
 libcore_la_SOURCES += \
+	%D%/advice.c %D%/advice.h \
 	%D%/card_text.c %D%/card_text.h \
 	%D%/catalogue.c %D%/catalogue.h \
 	%D%/description.h \

@@ -6,7 +6,9 @@
 #include "base/host.h"
 #include "base/text.h"
 #include "problem/problems.h"
+#include "swarm/catalogue.h"
 
+#include <p2popt/local.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
@@ -20,13 +22,15 @@ p2pi_tolerant_method(int complete)
     return complete ? (p2p_text){ "byz-ef21" } : (p2p_text){ "robust-choco" };
 }
 
+/* The protected methods for games, byz-ef21 among them, combine operators at a root. Clipping keeps their directions. */
 p2p_text
 p2pi_tolerant_aggregator(const p2pi_description *values)
 {
+    const unsigned clipped = P2P_METHOD_ROBUST | P2P_METHOD_GAMES;
     p2p_text spec = { "" };
 
     p2pi_text_append(spec.s, sizeof spec.s, "%s:f=%lld",
-                     strcmp(values->method.row->name, p2pi_tolerant_method(1).s) == 0 ? "cgc" : "trimmed-mean",
+                     (p2pi_method_row(&values->method)->traits & clipped) == clipped ? "cgc" : "trimmed-mean",
                      (long long)values->tolerate);
     return spec;
 }
@@ -132,6 +136,10 @@ p2pi_tolerate_check(const p2pi_description *v, const p2p_topology *graph, const 
     p2p_status st = check_rows(v, p2p_topology_size(graph), NULL);
 
     *key = st != P2P_OK ? "rows" : "tolerate";
+    if (st == P2P_OK && v->tolerate == 0 && v->allows_own_entries) {
+        *key = "own-entries";
+        return p2p_fail(P2P_EINVAL, "own-entries has no effect with tolerate 0: expected tolerate from 1");
+    }
     if (st != P2P_OK || v->tolerate == 0)
         return st;
     for (size_t rank = 0; rank < p2p_topology_size(graph); rank++)
@@ -139,6 +147,24 @@ p2pi_tolerate_check(const p2pi_description *v, const p2p_topology *graph, const 
             fewest = p2p_topology_at(graph, rank).degree;
     st = check_graph(v->topology.s, graph, (size_t)v->tolerate);
     return st == P2P_OK ? check_aggregator(v, fewest) : st;
+}
+
+p2p_status
+p2pi_tolerate_protects(const p2pi_description *v, const p2p_topology *graph, const p2p_problem *problem)
+{
+    const p2p_method *method = p2pi_method_row(&v->method);
+
+    if (v->tolerate == 0)
+        return P2P_OK;
+    if (p2p_local_table(problem) != NULL)
+        return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect local variables, because no other node can check them");
+    if ((p2p_problem_flags(problem) & P2P_PROBLEM_GAME) && !p2pi_graph_is_complete(graph))
+        return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect a game on topology %s; use topology complete",
+                        v->topology.s);
+    if (method->traits & P2P_METHOD_ROBUST)
+        return P2P_OK;
+    return p2p_fail(P2P_ENOTSUP, "tolerate cannot protect method \"%s\"%s", method->entry.name,
+                    method->traits & P2P_METHOD_RANGE ? " (compressor sign also sends one bit for each entry)" : "");
 }
 
 /* ---- weights */

@@ -4,6 +4,8 @@
 
 #include "swarm/description.h"
 
+#include <p2popt/problem.h>
+
 /** The default of the key method or aggregator, if tolerate is not 0. complete: 1 if the graph is complete. */
 p2p_text p2pi_tolerant_method(int complete);
 p2p_text p2pi_tolerant_aggregator(const p2pi_description *values);
@@ -13,6 +15,10 @@ int p2pi_graph_is_complete(const p2p_topology *graph);
 
 /** P2P_EINVAL: the graph, the aggregator or the key rows does not fit the key tolerate. *key is then the one to blame. */
 p2p_status p2pi_tolerate_check(const p2pi_description *values, const p2p_topology *graph, const char **key);
+
+/** P2P_ENOTSUP: tolerate is not 0, and cannot protect the method on this problem. */
+p2p_status p2pi_tolerate_protects(const p2pi_description *values, const p2p_topology *graph,
+                                  const p2p_problem *problem);
 
 /**
  * Parse a value of the key rows. P2P_EINVAL.

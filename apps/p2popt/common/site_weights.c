@@ -1,7 +1,5 @@
 #include "common/site_weights.h"
 
-#include "common/terminal.h"
-
 #include <math.h>
 #include <stdlib.h>
 
@@ -46,43 +44,9 @@ site_weights_print(const site_weights *self, FILE *out)
         for (size_t rank = 0; rank < self->count; rank++)
             fprintf(out, " %.3g", self->of[rank]);
     if (least < most)
-        fprintf(out, ", by their rows; any %zu hold%s less than half", self->tolerated,
+        fprintf(out, ", by their rows; any %zu hold%s at most a third", self->tolerated,
                 self->tolerated > 1 ? "" : "s");
     fputc('\n', out);
-}
-
-/* Returns 1 if the site is among the `tolerated` heaviest ones. The lower rank wins a tie. */
-static int
-is_heavy(const site_weights *self, size_t rank)
-{
-    size_t before = 0;
-
-    for (size_t i = 0; i < self->count && before < self->tolerated; i++)
-        before += i < rank ? self->of[i] >= self->of[rank] : self->of[i] > self->of[rank];
-    return before < self->tolerated;
-}
-
-/* F of 3 F + 1 equal sites hold less than a third, so equal weights never get this warning. */
-void
-site_weights_warn(const site_weights *self, const char *command, const char *remedy)
-{
-    double held = 0;
-    size_t largest = 0;
-    char others[48] = "";
-
-    for (size_t rank = 0; rank < self->count; rank++) {
-        held += is_heavy(self, rank) ? self->of[rank] : 0;
-        largest = self->of[rank] > self->of[largest] ? rank : largest;
-    }
-    if (3 * held <= 1 + 1e-9)
-        return;
-    if (self->tolerated > 1)
-        snprintf(others, sizeof others, " with %zu more", self->tolerated - 1);
-    fflush(stdout);
-    terminal_line(stderr,
-                  "p2popt %s: warning: site %zu%s holds %.3g %% of the weight, and can spoil the model unnoticed. "
-                  "Unless you trust it, %s",
-                  command, largest, others, 100 * held, remedy);
 }
 
 json_t *

@@ -18,8 +18,6 @@ void site_weights_clear(site_weights *self);
 
 /** Print one line. */
 void site_weights_print(const site_weights *self, FILE *out);
-/** Warn on stderr if the tolerated number of sites can hold more than a third of the weight. */
-void site_weights_warn(const site_weights *self, const char *command, const char *remedy);
 /** Returns an array, or null. */
 json_t *site_weights_json(const site_weights *self);
 

@@ -51,6 +51,7 @@ static const command_option layout[] = {
     SWARM_KEY("tolerate", "F", NULL),
     SWARM_KEY("aggregator", "AGGREGATOR", NULL),
     SWARM_KEY("rows", NULL, NULL),
+    SWARM_KEY("own-entries", NULL, NULL),
     SWARM_KEY("digest-every", NULL, NULL),
     OPTION_GROUP(GROUP_OUTPUT),
     SWARM_KEY("report-every", NULL, "rounds between reports; 0: only the last [1% of the rounds, at most 100]"),

@@ -259,7 +259,6 @@ print_weights(const p2p_swarm *swarm)
         (has_rows || !shares_file)) {
         fputs("p2popt init: ", stderr);
         site_weights_print(&weights, stderr);
-        site_weights_warn(&weights, "init", "give it fewer --rows");
         if (!has_rows)
             fputs("p2popt init: if the sites differ in size, state their rows, as in --rows 2000,600,300,120\n",
                   stderr);

@@ -216,7 +216,6 @@ open_monitor(local_run *run)
             P2P_OK ||
         (st = known_optimum(run->request.optimum, run->swarm, run->objective)) != P2P_OK)
         return st;
-    site_weights_warn(&run->weights, "run", "list the rows of all sites in --rows N,N,..., with fewer for this site");
     config.dim = p2p_objective_dim(run->objective);
     config.objective = run->objective;
     config.quality = !run->request.quiet || run->request.output != NULL || run->page.wanted;

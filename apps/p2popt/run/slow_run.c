@@ -68,9 +68,9 @@ has_minibatches(const slow_run *run)
     return strcmp(p2p_swarm_get(run->swarm, "batch"), "0") != 0;
 }
 
-/* acold needs a convex function, full gradients, the mean, no channel, and one undirected graph. */
+/* The choice is exact with a convex function, full gradients, the mean, no channel, and one undirected graph. */
 static int
-suits_acold(const slow_run *run)
+has_exact_method(const slow_run *run)
 {
     const unsigned unsuited = P2P_PROBLEM_GAME | P2P_PROBLEM_ZERO | P2P_PROBLEM_NETWORK | P2P_PROBLEM_NONCONVEX;
     const p2p_topology *topology;
@@ -117,7 +117,7 @@ explain_floor(const slow_run *run, FILE *out)
     else if (is_inexact(run))
         terminal_line(out, "slow: the method %s is not exact, so more rounds help only above its error floor. Try %s",
                       p2p_swarm_spec(run->swarm, "method")->row->name,
-                      suits_acold(run) ? "--method acold, which is exact" : "a smaller step size");
+                      has_exact_method(run) ? "--method auto, which chooses an exact one" : "a smaller step size");
     else
         return 0;
     return 1;
@@ -133,8 +133,6 @@ explain_condition(const slow_run *run, double condition, FILE *out)
 
     if (!isinf(condition))
         snprintf(cause, sizeof cause, "the condition number is about %.3g", condition);
-    if (method_is(run, "cold") && suits_acold(run))
-        method = ", or --method acold";
     terminal_line(out, "slow: %s. Try more --rounds%s%s%s", cause, unscaled ? ", or scale=standard in --data" : "",
                   p2p_problem_samples(run->parts[0]) > 0 ? ", or a larger lambda" : "", method);
 }

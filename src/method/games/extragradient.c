@@ -195,8 +195,7 @@ start_descent_ascent(basic *self, p2p_context *m)
 
     if (game && mu == 0 && !(flags & P2P_PROBLEM_PROX) && p2p_is_auto(m->step))
         return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\": no step size is safe for a game that is not strongly monotone; use seg-ra, "
-                        "or give a step",
+                        "method \"%s\": no step size is safe for a game that is not strongly monotone; give a step",
                         m->setting->method);
     return start(self, m, fmin(0.1, stable), 1, P2P_BY_RULE);
 }
@@ -239,9 +238,9 @@ ROW(popov, "popov", "extragradient method with one operator per round, with a ro
     past_options, P2P_METHOD_EXACT | P2P_METHOD_SEARCH, past_start, popov_stages);
 ROW(frb, "frb", "forward-reflected-backward method for games, with a root", "arXiv:1808.04162", past_options,
     P2P_METHOD_EXACT | P2P_METHOD_SEARCH, past_start, frb_stages);
-ROW(sgda_ra, "sgda-ra", "descent-ascent with a robust aggregator at the root", "arXiv:2311.04611", sgda_options, 0,
-    sgda_start, sgda_stages);
-ROW(m_sgda_ra, "m-sgda-ra", "sgda-ra with local momentum, for minibatches", "arXiv:2311.04611", m_sgda_options, 0,
-    sgda_start, sgda_stages);
-ROW(seg_ra, "seg-ra", "extragradient method with a robust aggregator at the root", "arXiv:2311.04611", seg_options, 0,
-    seg_start, extra_stages);
+ROW(sgda_ra, "sgda-ra", "descent-ascent with a robust aggregator at the root", "arXiv:2311.04611", sgda_options,
+    P2P_METHOD_ROBUST, sgda_start, sgda_stages);
+ROW(m_sgda_ra, "m-sgda-ra", "sgda-ra with local momentum, for minibatches", "arXiv:2311.04611", m_sgda_options,
+    P2P_METHOD_ROBUST, sgda_start, sgda_stages);
+ROW(seg_ra, "seg-ra", "extragradient method with a robust aggregator at the root", "arXiv:2311.04611", seg_options,
+    P2P_METHOD_ROBUST, seg_start, extra_stages);

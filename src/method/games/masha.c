@@ -125,8 +125,8 @@ choose(masha *self, p2p_context *m)
 {
     const p2p_setting *at = m->setting;
     const p2p_compressor_constants *c;
-    const p2p_status st = self->feedback ? p2pi_need_traits(m, P2P_CONTRACTIVE, "contractive; use masha1", &c)
-                                         : p2pi_need_traits(m, P2P_UNBIASED, "unbiased; use masha2", &c);
+    const p2p_status st = self->feedback ? p2pi_need_traits(m, P2P_CONTRACTIVE, "contractive", &c)
+                                         : p2pi_need_traits(m, P2P_UNBIASED, "unbiased", &c);
 
     if (st != P2P_OK)
         return st;

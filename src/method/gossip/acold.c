@@ -148,11 +148,10 @@ choose_gains(acold *self, p2p_context *m, double *rate)
         p2pi_if_auto(&self->gossip, fmin(0.4, 4 * c->delta) / beta);
         p2pi_if_auto(&self->dual, c->delta * self->gossip);
     } else if (p2p_is_auto(self->gossip) || p2p_is_auto(self->dual))
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"acold\" has no automatic gossip and dual for compressor \"%s\"; use qinf:bits=4, topk "
-            "or method cold, or give both",
-            m->setting->compressor);
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"acold\" has no automatic gossip and dual for compressor \"%s\"; use qinf:bits=4 or "
+                        "topk, or give both",
+                        m->setting->compressor);
     p2pi_if_auto(&self->dual, self->gossip);
     return p2pi_check_gains(m, self->gossip, self->dual);
 }
@@ -174,10 +173,10 @@ static p2p_status
 check_setting(const p2p_context *m)
 {
     if (m->setting->nodes > 1 && !(m->setting->gap > 0))
-        return p2p_fail(P2P_ENOTSUP, "method \"acold\" needs the spectral gap of W, which is unknown; use cold");
+        return p2p_fail(P2P_ENOTSUP, "method \"acold\" needs the spectral gap of W, which is unknown");
     if (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES)
         return p2p_fail(P2P_ENOTSUP, "method \"acold\" needs gradients, but the program gives the updates of its own "
-                                     "optimiser; use cold or choco");
+                                     "optimiser");
     return p2pi_need_all_samples(m);
 }
 

@@ -7,8 +7,7 @@ p2pi_chebyshev_start(p2pi_chebyshev *self, p2p_context *m, const char *name)
     const double low = at->nodes > 1 ? at->gap : 1, high = fmax(low, at->beta);
 
     if (!(low > 0))
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs the spectral gap of W, which is unknown; use nids",
-                        at->method);
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs the spectral gap of W, which is unknown", at->method);
     self->gain = 2 / (high + low);
     self->rho = (high - low) / (high + low);
     self->root = sqrt(high / low);
@@ -42,7 +41,7 @@ p2pi_accelerated_start(p2pi_chebyshev *self, p2p_context *m, double *mu, int64_t
 
     p2pi_if_auto(mu, m->setting->convexity);
     if (!(*mu > 0))
-        return p2p_fail(P2P_EINVAL, "method \"%s\": mu=auto needs a strongly convex problem; give mu, or use nids",
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": mu=auto needs a strongly convex problem; give mu",
                         m->setting->method);
     if ((st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, 0)) != P2P_OK ||
         (st = p2pi_chebyshev_start(self, m, "d")) != P2P_OK)

@@ -168,6 +168,7 @@ static const p2p_option squarm_options[] = {
 };
 P2PI_METHOD(choco, choco, e, "choco",
             "CHOCO-SGD: gradient steps and compressed consensus; any contractive compressor", "arXiv:1902.00340",
-            choco_options, .start = choco_start, P2PI_STAGES(stages));
+            choco_options, .traits = P2P_METHOD_ROBUST, .start = choco_start, P2PI_STAGES(stages));
 P2PI_METHOD(squarm, choco, e, "squarm", "SQuARM-SGD: choco with momentum and event-triggered messages",
-            "arXiv:2005.07041", squarm_options, .start = squarm_start, P2PI_STAGES(stages));
+            "arXiv:2005.07041", squarm_options, .traits = P2P_METHOD_ROBUST, .start = squarm_start,
+            P2PI_STAGES(stages));

@@ -67,4 +67,4 @@ static const p2p_option options[] = {
     P2PI_END
 };
 P2PI_METHOD(choco_opt, choco_opt, e, "choco-opt", "choco with any local optimiser, such as Adam", "arXiv:1907.09356",
-            options, .start = choco_opt_start, P2PI_STAGES(stages));
+            options, .traits = P2P_METHOD_ROBUST, .start = choco_opt_start, P2PI_STAGES(stages));

@@ -127,6 +127,6 @@ static const p2p_option dyna_options[] = { P2PI_OPTION_GOSSIP(consensus), P2PI_O
     P2PI_METHOD(id##_gossip, consensus, e, #id "-gossip", help, source, id##_options,                                \
                 .traits = P2P_METHOD_CONSENSUS | P2P_METHOD_EXACT | (traits_), .start = id##_start,                  \
                 .initial = initial, .compressor = compressor_, P2PI_STAGES(stages))
-ROW(choco, "CHOCO-Gossip: average consensus with compressed messages", "arXiv:1902.00340", 0, NULL);
+ROW(choco, "CHOCO-Gossip: average consensus with compressed messages", "arXiv:1902.00340", P2P_METHOD_ROBUST, NULL);
 ROW(dyna, "average consensus with one bit per entry in a shrinking range", "arXiv:2105.06697", P2P_METHOD_RANGE,
     "binary");

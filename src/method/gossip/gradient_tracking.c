@@ -101,8 +101,7 @@ start(gt *self, p2p_context *m, double share, double limit)
     if (p2pi_may_oscillate(m->setting) && p2p_is_auto(m->step))
         return p2p_fail(
             P2P_ENOTSUP,
-            "method \"%s\": with aggregator \"%s\", no step size is safe unless the graph is complete; use "
-            "robust-gossip or cgt, or give a step",
+            "method \"%s\": with aggregator \"%s\", no step size is safe unless the graph is complete; give a step",
             m->setting->method, m->setting->aggregator);
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if ((st = p2p_auto_step(m, step_factor(m->setting, share), limit)) != P2P_OK ||

@@ -86,7 +86,7 @@ choose(lead *self, p2p_context *m)
         return st;
     if (p2p_is_auto(self->gossip))
         return p2p_fail(P2P_ENOTSUP, "method \"lead\": gossip=auto is for unbiased compressors such as qinf; with a "
-                                     "biased one give gossip of at most 0.1, or use cold");
+                                     "biased one give gossip of at most 0.1");
     p2pi_if_auto(&self->alpha, 0.5);
     return p2p_auto_step(m, 1, 2);
 }

@@ -83,10 +83,9 @@ nids_start(void *instance, p2p_context *m)
                         "-1/3: use lazy below %.4f, or mixing weights with a larger diagonal (lazy)",
                         self->lazy, least, 4 / (3 * beta));
     if (m->setting->robust && self->lazy >= 2.0 / 3)
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "lazy=%g diverges if aggregator \"%s\" discards the own iterate: expected lazy below 2/3, as in nids",
-            self->lazy, m->setting->aggregator);
+        return p2p_fail(P2P_ENOTSUP,
+                        "lazy=%g diverges if aggregator \"%s\" discards the own iterate: expected lazy below 2/3",
+                        self->lazy, m->setting->aggregator);
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     if ((st = p2p_auto_step(m, 1, 2)) != P2P_OK ||
         (st = p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE)) != P2P_OK ||

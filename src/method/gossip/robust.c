@@ -97,8 +97,8 @@ static const p2p_option gossip_options[] = { STEP, OTHERS };
 static const p2p_option choco_options[] = { STEP, P2PI_OPTION_GOSSIP(robust), OTHERS };
 
 #define ROW(id, help, source, compressor_)                                                                           \
-    P2PI_METHOD(robust_##id, robust, mix, "robust-" #id, help, source, id##_options, .start = id##_start,            \
-                .compressor = compressor_, P2PI_STAGES(id##_stages))
+    P2PI_METHOD(robust_##id, robust, mix, "robust-" #id, help, source, id##_options, .traits = P2P_METHOD_ROBUST,    \
+                .start = id##_start, .compressor = compressor_, P2PI_STAGES(id##_stages))
 ROW(gossip, "BRIDGE, ClippedGossip, MoNNA: steps with momentum, then a robust aggregator", "arXiv:2202.01545",
     "identity");
 ROW(choco, "CHOCO-SGD with a robust aggregator over the references", "arXiv:1902.00340", NULL);

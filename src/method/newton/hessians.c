@@ -201,12 +201,11 @@ check_curvature(const p2pi_newton *self, const p2p_context *m)
     if (st != P2P_OK || ((L > 0 || convex) && !hinge) || self->option == 1)
         return st;
     if (hinge)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\": full Newton steps diverge on problem svm; use newton-tracking",
-                        m->setting->method);
-    return p2p_fail(P2P_ENOTSUP,
-                    "method \"%s\": problem \"%s\" is not convex; use fednl:option=1,mu=M, which raises the "
-                    "eigenvalues of the Hessian to M, or a gradient method",
-                    m->setting->method, p2p_problem_spec(m->problem));
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": full Newton steps diverge on problem svm", m->setting->method);
+    return p2p_fail(
+        P2P_ENOTSUP,
+        "method \"%s\": problem \"%s\" is not convex; option=1,mu=M raises the eigenvalues of the Hessian to M",
+        m->setting->method, p2p_problem_spec(m->problem));
 }
 
 /* The first Hessian shows that the problem has one, and lets it allocate its memory before the rounds. */

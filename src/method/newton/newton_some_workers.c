@@ -94,10 +94,8 @@ up_start(void *instance, p2p_context *m)
     if ((st = p2pi_check_part(m, self->n.part)) != P2P_OK || (st = p2pi_hessians_start(&self->n, m, count)) != P2P_OK)
         return st;
     if (p2p_problem_flags(m->problem) & P2P_PROBLEM_NONCONVEX)
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"%s\" needs positive definite Hessians: problem \"%s\" is not convex; use newton-3pc",
-            m->setting->method, p2p_problem_spec(m->problem));
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs positive definite Hessians: problem \"%s\" is not convex",
+                        m->setting->method, p2p_problem_spec(m->problem));
     return p2p_vector(m, "z", P2P_COMMON, count, &self->mean);
 }
 

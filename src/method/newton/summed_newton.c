@@ -127,12 +127,11 @@ start(void *instance, p2p_context *m)
     p2p_status st;
 
     if (!p2pi_fitter_accepts(m->problem))
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "method \"newton\" needs the Hessian of a regression: problem \"%s\": "
-            "expected least-squares, ridge, logistic, poisson, cox, or "
-            "softmax with a penalty, with dtype f64 and at most %d parameters; use newton-tracking or cold",
-            p2p_problem_spec(m->problem), P2PI_FITTER_DIM_MAX);
+        return p2p_fail(P2P_ENOTSUP,
+                        "method \"newton\" needs the Hessian of a regression: problem \"%s\": "
+                        "expected least-squares, ridge, logistic, poisson, cox, or "
+                        "softmax with a penalty, with dtype f64 and at most %d parameters",
+                        p2p_problem_spec(m->problem), P2PI_FITTER_DIM_MAX);
     if ((st = p2pi_need_all_samples(m)) != P2P_OK ||
         (st = p2p_vector(m, "fit", P2P_COMMON, p2pi_fitter_state_count(m->problem), &state)) != P2P_OK ||
         (st = p2pi_fitter_new(&self->fitter, m->problem, m->x.data, state.data)) != P2P_OK)

@@ -233,8 +233,7 @@ streaming_start(void *instance, p2p_context *m)
         (st = p2p_vector(m, NULL, P2P_SCRATCH, m->x.dim / (size_t)self->fragments + 1, &self->v)) != P2P_OK)
         return st;
     if (self->levels.outer.work.data != NULL)
-        return p2p_fail(P2P_ENOTSUP,
-                        "method \"%s\": outer=muon needs whole matrices, which fragments cut: use diloco",
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\": outer=muon needs whole matrices, which fragments cut",
                         m->setting->method);
     p2p_repeat(m, self->levels.tau + (self->overlap == 0));
     return open_pieces(self, m);

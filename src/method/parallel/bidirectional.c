@@ -160,8 +160,7 @@ static const p2p_option dore_options[] = {
     P2PI_END
 };
 
-#define LINKS(downlink)                                                                                              \
-    .up = &p2pi_up_reference, .down = &(downlink), P2PI_NEEDS(P2P_UNBIASED, "unbiased; use ef21-bc")
+#define LINKS(downlink) .up = &p2pi_up_reference, .down = &(downlink), P2PI_NEEDS(P2P_UNBIASED, "unbiased")
 
 P2PI_ROW(artemis, p2pi_compose, "artemis",
          "Artemis: diana with a compressed gradient estimate in the downlink; exact", "arXiv:2006.14591",

@@ -9,8 +9,12 @@
  * corrected its x, because momentum would multiply the effect of an equivocation. All roots restart at regular rounds,
  * which makes their v equal again after such a correction.
  *
+ * A game has no momentum, and g_i is the optimistic operator 2 F_i(x) - F_i(previous x). Its first message is not
+ * compressed, so that the roots see the entries that are 0.
+ *
  * Sources: Rammal, Gruntkowska, Fedin, Gorbunov, Richtarik, AISTATS 2024, arXiv:2310.09804 (momentum 0, eta 1);
- * the restart: O'Donoghue, Candes, arXiv:1204.3982; the average u: Karimireddy, He, Jaggi, arXiv:2012.10333.
+ * the restart: O'Donoghue, Candes, arXiv:1204.3982; the average u: Karimireddy, He, Jaggi, arXiv:2012.10333;
+ * games: Malitsky, Tam, arXiv:1808.04162.
  */
 #include "method/parallel/compose.h"
 #include "method/parallel/step_guard.h"
@@ -21,7 +25,8 @@ typedef struct {
     p2pi_compose base;
     double momentum, eta;
     p2p_vec v, u;
-    p2p_vec y; /* scratch */
+    p2p_vec before; /* of a game: F_i at the previous x */
+    p2p_vec y;      /* scratch */
     p2pi_step_guard guard;
 } byz_ef21;
 
@@ -36,11 +41,24 @@ look_ahead(void *instance, p2p_context *m)
     return p2p_view_of(self->y);
 }
 
+static void
+reflect(const byz_ef21 *self, p2p_context *m)
+{
+    p2p_use_other(m, self->base.up, m->round == 0);
+    if (m->round == 0)
+        p2p_vec_copy(self->before, p2p_view_of(m->g));
+    p2p_vec_sub(self->base.out, p2p_view_of(m->g), p2p_view_of(self->before));
+    p2p_vec_copy(self->before, p2p_view_of(m->g));
+    p2p_vec_axpy(m->g, 1, p2p_view_of(self->base.out));
+}
+
 static p2p_status
 average(void *instance, p2p_context *m)
 {
     const byz_ef21 *self = instance;
 
+    if (self->before.data != NULL)
+        reflect(self, m);
     if (self->u.data == NULL)
         return P2P_OK;
     p2p_vec_axpby(m->g, 1 - self->eta, p2p_view_of(self->u), self->eta);
@@ -83,14 +101,14 @@ descend(void *instance, p2p_context *m)
 
 /* Momentum amplifies the noise of minibatches and the lag of a coarse compressor. Returns the step size times L. */
 static double
-choose(byz_ef21 *self, const p2p_setting *at, const p2pi_tamed *c)
+choose(byz_ef21 *self, const p2p_setting *at, const p2pi_tamed *c, int game)
 {
     const int coarse = c->loss == P2PI_CONTRACTIVE || c->loss == P2PI_ONE_BIT;
     const int noisy = at->batch > 0 || !(at->smoothness > 0);
 
-    p2pi_if_auto(&self->eta, noisy ? 0.1 : 1);
-    p2pi_if_auto(&self->momentum, coarse || self->eta < 1 ? 0 : 0.95);
-    return fmin(self->eta, coarse ? c->delta : 1 - sqrt(c->error));
+    p2pi_if_auto(&self->eta, noisy && !game ? 0.1 : 1);
+    p2pi_if_auto(&self->momentum, game || coarse || self->eta < 1 ? 0 : 0.95);
+    return (game ? 0.3 : 1) * fmin(self->eta, coarse ? c->delta : 1 - sqrt(c->error));
 }
 
 /* ---- start */
@@ -99,19 +117,23 @@ choose(byz_ef21 *self, const p2p_setting *at, const p2pi_tamed *c)
 static p2p_status
 estimate_start(void *instance, p2p_context *m)
 {
+    static const char *const uncompressed[] = { "identity", NULL };
     byz_ef21 *self = instance;
+    const int game = (p2p_problem_flags(m->problem) & P2P_PROBLEM_GAME) != 0;
     const int is_automatic = p2p_is_auto(self->base.common.step);
     p2pi_tamed c;
     p2p_status st = p2pi_tame(m, &c);
 
-    if (st != P2P_OK || (st = p2p_auto_step(m, choose(self, m->setting, &c), 2)) != P2P_OK ||
+    if (st != P2P_OK || (st = p2p_auto_step(m, choose(self, m->setting, &c, game), game ? 0.5 : 2)) != P2P_OK ||
+        (game && (st = p2p_vector(m, "before", P2P_OWN, 0, &self->before)) != P2P_OK) ||
         (self->eta < 1 && (st = p2p_vector(m, "u", P2P_OWN, 0, &self->u)) != P2P_OK) ||
-        (is_automatic && self->eta == 1 && (st = p2pi_step_guard_start(&self->guard, m)) != P2P_OK) ||
+        (is_automatic && !game && self->eta == 1 && (st = p2pi_step_guard_start(&self->guard, m)) != P2P_OK) ||
         (st = p2p_vector(m, "v", P2P_COMMON, 0, &self->v)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y)) != P2P_OK)
         return st;
     return p2p_open(m, &self->base.up,
-                    P2PI_GATHER(NULL, P2PI_REFERENCES(1), .name = "h", .flags = P2P_BY_RULE | c.flags));
+                    P2PI_GATHER(NULL, P2PI_REFERENCES(1), .name = "h", .flags = P2P_BY_RULE | c.flags,
+                                .others = game ? uncompressed : NULL));
 }
 
 /* ---- the tables */
@@ -132,5 +154,6 @@ static const p2p_option options[] = {
 
 P2PI_ROW(byz_ef21, byz_ef21, "byz-ef21",
          "Byz-EF21 with momentum: a robust aggregator over estimates of the gradients", "arXiv:2310.09804", options,
-         P2P_METHOD_PROX, NULL, .source = &estimate, .up = &references, .down = &p2pi_down_direction,
+         P2P_METHOD_PROX | P2P_METHOD_GAMES | P2P_METHOD_ROBUST, NULL, .source = &estimate, .up = &references,
+         .down = &p2pi_down_direction,
          P2PI_NEEDS(P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive; use qinf or topk"));

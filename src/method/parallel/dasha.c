@@ -133,7 +133,7 @@ estimate_start(void *instance, p2p_context *m)
 
     self->base.gradients = 2;
     if (self->base.row.variant == SYNC && p2p_problem_samples(m->problem) == 0)
-        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs a problem with rows: use dasha", m->setting->method);
+        return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs a problem with rows", m->setting->method);
     if (self->big > 0 && (self->samples = p2p_alloc(m, (size_t)self->big * sizeof *self->samples)) == NULL)
         return P2P_ENOMEM;
     if ((st = p2p_vector(m, "h", P2P_OWN, 0, &self->h)) != P2P_OK ||
@@ -173,9 +173,9 @@ static const p2p_option sync_options[] = { FIRST, P("probability of a round with
                                            P2PI_DOWN_MODE, P2PI_END };
 
 #define ROW(id, name, help, options, traits, variant_)                                                               \
-    P2PI_ROW(id, dasha, name, help, "arXiv:2202.01268", options, traits, NULL, .source = &estimate, .up = &changes,  \
-             .down = &p2pi_down_model, P2PI_NEEDS(P2P_UNBIASED, "unbiased; use 3pcv2 or ef21"), .choose = choose,    \
-             .variant = variant_)
+    P2PI_ROW(id, dasha, name, help, "arXiv:2202.01268", options, P2P_METHOD_ROBUST | (traits), NULL,                 \
+             .source = &estimate, .up = &changes, .down = &p2pi_down_model, P2PI_NEEDS(P2P_UNBIASED, "unbiased"),    \
+             .choose = choose, .variant = variant_)
 
 ROW(dasha, "dasha", "DASHA: compressed gradient differences with momentum; exact", dasha_options, P2P_METHOD_EXACT,
     GRAD);

@@ -27,7 +27,9 @@ warn_if_biased(void *instance, p2p_context *m)
     p2p_status st = p2p_constants(m, NULL, 0, &c, NULL);
 
     if (st == P2P_OK && !(c->traits & (P2P_UNBIASED | P2P_LOSSLESS)) && m->setting->nodes > 1)
-        p2p_warn(m, "method \"%s\": with a biased compressor and several nodes it may diverge; use ef21",
+        p2p_warn(m,
+                 "method \"%s\": with a biased compressor and several nodes it may diverge; use an unbiased one, "
+                 "such as qinf",
                  m->setting->method);
     return st == P2P_OK ? p2pi_open_up(instance, m, NULL, P2P_FORGET) : st;
 }
@@ -45,19 +47,19 @@ static const p2p_option plain_options[] = { P2PI_STEP, P2PI_DOWN_MODE, P2PI_END 
 #define LINKS(uplink) .up = &(uplink), .down = &p2pi_down_model
 
 P2PI_ROW(gd, p2pi_compose, "gd", "gradient descent with a root", "Cauchy 1847", plain_options,
-         P2P_METHOD_EXACT | P2P_METHOD_PROX, "identity", LINKS(uncompressed));
+         P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_ROBUST, "identity", LINKS(uncompressed));
 P2PI_ROW(dqsgd, p2pi_compose, "dqsgd", "gradient descent with an unbiased compressor; inexact", "arXiv:2009.02388",
-         plain_options, 0, NULL, LINKS(p2pi_up_mean), .flags = P2P_BY_RULE, P2PI_NEEDS_UNBIASED,
+         plain_options, P2P_METHOD_ROBUST, NULL, LINKS(p2pi_up_mean), .flags = P2P_BY_RULE, P2PI_NEEDS_UNBIASED,
          .choose = choose_dqsgd);
 P2PI_ROW(dcgd, p2pi_compose, "dcgd", "gradient descent with any compressor; a biased compressor may diverge",
-         "arXiv:2002.12410", plain_options, 0, NULL, LINKS(any_compressor), .flags = P2P_BY_RULE);
+         "arXiv:2002.12410", plain_options, P2P_METHOD_ROBUST, NULL, LINKS(any_compressor), .flags = P2P_BY_RULE);
 P2PI_ROW(ef_sgd, p2pi_compose, "ef-sgd", "gradient descent with error feedback; inexact", "arXiv:2009.02388",
          plain_options, 0, "topk", LINKS(p2pi_up_mean), .memory = P2P_ERROR, .flags = P2P_BY_RULE,
          P2PI_NEEDS_CONTRACTIVE, .delta_over = 10);
 P2PI_ROW(ef_sgd_linear, p2pi_compose, "ef-sgd-linear",
          "error feedback with the same linear compressor at all nodes; exact", "arXiv:2009.02388", plain_options,
          P2P_METHOD_EXACT, "randk:shared=1,scale=0", LINKS(p2pi_up_mean), .memory = P2P_ERROR,
-         P2PI_NEEDS(P2P_LINEAR, "linear and shared; use randk:shared=1,scale=0, or ef-sgd"), .delta_over = 10);
+         P2PI_NEEDS(P2P_LINEAR, "linear and shared; use randk:shared=1,scale=0"), .delta_over = 10);
 
 /* ---- differences to references */
 

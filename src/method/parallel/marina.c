@@ -147,8 +147,6 @@ static const p2p_option partial_options[] = {
              .up = &uplink, .down = &p2pi_down_model, P2PI_NEEDS(P2P_UNBIASED, words), .choose = choose,             \
              .variant = variant_)
 
-ROW(marina, "marina", "MARINA: compressed differences of successive gradients; exact", options, "unbiased; use 3pcv5",
-    FULL);
-ROW(vr_marina, "vr-marina", "marina with minibatches and variance reduction; exact", options, "unbiased; use 3pcv5",
-    BATCHES);
+ROW(marina, "marina", "MARINA: compressed differences of successive gradients; exact", options, "unbiased", FULL);
+ROW(vr_marina, "vr-marina", "marina with minibatches and variance reduction; exact", options, "unbiased", BATCHES);
 ROW(pp_marina, "pp-marina", "marina with partial participation; exact", partial_options, "unbiased", PARTIAL);

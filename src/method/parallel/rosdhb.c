@@ -93,4 +93,5 @@ static const p2p_option options[] = {
 };
 
 P2PI_ROW(rosdhb, rosdhb, "rosdhb", "RoSDHB: shared random entries, momentum and a robust aggregator at the root",
-         "arXiv:2508.17129", options, 0, "auto", .up = &masked, .down = &p2pi_down_direction, .choose = choose);
+         "arXiv:2508.17129", options, P2P_METHOD_ROBUST, "auto", .up = &masked, .down = &p2pi_down_direction,
+         .choose = choose);

@@ -5,8 +5,10 @@
 #include "node/protocol/start_model.h"
 #include "node/protocol/summaries.h"
 #include "search/search.h"
+#include "swarm/advice.h"
 #include "swarm/catalogue.h"
 #include "swarm/granularity.h"
+#include "swarm/tolerate.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -28,18 +30,18 @@ p2pi_machine_longest(const p2pi_machine *self)
 
 /* Refuse the keys of the description that have no effect with this method. */
 static p2p_status
-check_idle_keys(const p2pi_machine *self, const p2pi_engine_traits *traits)
+check_idle_keys(const p2pi_description *v, const p2pi_engine_traits *traits)
 {
-    const p2pi_description *v = self->node.values;
-
     if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !traits->gossips)
-        return p2p_fail(
-            P2P_ENOTSUP,
-            "mixing=%s does nothing with method=%s: expected mixing auto, or a gossip method such as cold",
-            v->mixing.s, v->method.s);
-    if (v->batch > 0 && p2pi_start_model_is_own(self))
+        return p2p_fail(P2P_ENOTSUP, "mixing=%s does nothing with method=%s: expected mixing auto", v->mixing.s,
+                        v->method.s);
+    if (v->batch > 0 && (p2pi_method_row(&v->method)->traits & P2P_METHOD_CONSENSUS))
         return p2p_fail(P2P_ENOTSUP, "batch=%lld does nothing with method=%s: expected a method that uses gradients",
                         (long long)v->batch, v->method.s);
+    if (!traits->uniform && v->digest_every > 0)
+        return p2p_fail(P2P_ENOTSUP,
+                        "digest-every: method %s on topology %s sends different vectors to its neighbours",
+                        v->method.s, v->topology.s);
     return P2P_OK;
 }
 
@@ -49,10 +51,7 @@ fit_components(p2pi_machine *self)
     const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
     const p2pi_description *v = self->node.values;
     const p2p_vec model = p2pi_engine_root_model(self->engine);
-    const p2p_status st = check_idle_keys(self, traits);
 
-    if (st != P2P_OK)
-        return st;
     if (self->loaded->longest > 0 && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
         return p2p_fail(P2P_ENOTSUP, "method %s: messages of %zu bytes: expected at most %d with shard own",
                         v->method.s, p2pi_machine_longest(self), P2PI_OPEN_LONGEST);
@@ -62,10 +61,6 @@ fit_components(p2pi_machine *self)
     if (self->node.patient && self->signed_digests != NULL)
         return p2p_fail(P2P_ENOTSUP,
                         "`digest-every` does not work with `patience`: a late neighbour gets other vectors");
-    if (!traits->uniform && self->signed_digests != NULL)
-        return p2p_fail(P2P_ENOTSUP,
-                        "digest-every: method %s on topology %s sends different vectors to its neighbours",
-                        v->method.s, v->topology.s);
     if (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     p2pi_summaries_measure(self);
@@ -80,11 +75,20 @@ p2pi_engine_setup_discard(p2pi_machine *self)
     self->model_sync = NULL;
 }
 
+/* 2 f honest nodes cannot outvote f others. A filter changes the own vector, which then shows nothing. */
+static size_t
+few_owners(const p2pi_machine *self, const p2pi_description *v)
+{
+    const int is_game = (p2p_problem_flags(self->loaded->problem) & P2P_PROBLEM_GAME) != 0;
+
+    return is_game && !v->allows_own_entries && self->given.filter.size == 0 ? 2 * (size_t)v->tolerate : 0;
+}
+
 /* constants: numbers of phase 0 of the agreement. *out points to `compressor`. */
 static p2p_status
-configure(const p2pi_machine *self, const double *constants, char compressor[P2PI_SPEC_MAX], p2pi_engine_config *out)
+configure(const p2pi_machine *self, const p2pi_description *v, const double *constants,
+          char compressor[P2PI_SPEC_MAX], p2pi_engine_config *out)
 {
-    const p2pi_description *v = self->node.values;
     const p2p_status st = p2pi_granular_compressor(v, self->loaded->problem, compressor);
 
     *out = (p2pi_engine_config){
@@ -102,6 +106,7 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
         .smoothness = constants[P2PI_AGREED_UNKNOWN] > 0 ? 0 : constants[P2PI_AGREED_L],
         .convexity = -constants[P2PI_AGREED_MU],
         .weights = self->loaded->weights.by_rule ? self->loaded->weights.of : NULL,
+        .few_owners = few_owners(self, v),
         .gradient_factor = self->loaded->weights.factor,
         .start = p2pi_start_model_get(self),
         .gradient = self->setup.gradient,
@@ -120,21 +125,64 @@ configure(const p2pi_machine *self, const double *constants, char compressor[P2P
     return st;
 }
 
-/* The factors are 0 if there was no search. */
-p2p_status
-p2pi_engine_setup_make(p2pi_machine *self, const double *constants)
+/* The factors are 0 if there was no search. The caller destroys *out, also after an error. */
+static p2p_status
+make_engine(const p2pi_machine *self, const p2pi_description *v, const double *constants, p2pi_engine **out)
 {
     char compressor[P2PI_SPEC_MAX], method[P2PI_SPEC_MAX];
     p2pi_engine_config config;
-    p2p_status st = configure(self, constants, compressor, &config);
+    p2p_status st = p2pi_tolerate_protects(v, self->node.layout->topology, self->loaded->problem);
 
-    p2pi_engine_setup_discard(self);
-    if (st == P2P_OK && self->node.values->search && constants[P2PI_AGREED_FACTORS] > 0) {
+    if (st != P2P_OK || (st = configure(self, v, constants, compressor, &config)) != P2P_OK)
+        return st;
+    if (v->search && constants[P2PI_AGREED_FACTORS] > 0) {
         st = p2pi_factors_multiply(&config, constants + P2PI_AGREED_FACTORS, method);
         config.method = method;
     }
-    if (st != P2P_OK || (st = p2pi_engine_new(&self->engine, &config)) != P2P_OK)
+    if (st != P2P_OK || (st = p2pi_engine_new(out, &config)) != P2P_OK)
         return st;
+    return check_idle_keys(v, p2pi_engine_traits_of(*out));
+}
+
+typedef struct {
+    const p2pi_machine *machine;
+    double constants[P2PI_AGREED_DIGEST]; /* without the factors */
+} engine_trial;
+
+/* Another method must not end the masks. */
+static int
+accepts(void *user, const p2pi_description *v)
+{
+    const engine_trial *trial = user;
+    p2pi_engine *engine = NULL;
+    p2p_status st = P2P_ENOTSUP;
+
+    if (!trial->machine->node.masked || (p2pi_method_row(&v->method)->traits & P2P_METHOD_SUMS))
+        st = make_engine(trial->machine, v, trial->constants, &engine);
+    p2pi_engine_destroy(&engine);
+    return st == P2P_OK;
+}
+
+static p2p_status
+refuse_method(p2pi_machine *self, const double *constants)
+{
+    engine_trial trial = { self, { 0 } };
+
+    memcpy(trial.constants, constants, P2PI_AGREED_FACTORS * sizeof *constants);
+    p2pi_engine_destroy(&self->engine);
+    p2pi_advise(self->node.swarm, p2pi_method_row(&self->node.values->method), self->loaded->problem, accepts,
+                &trial);
+    return p2pi_swarm_blame(self->node.swarm, "method", P2P_ENOTSUP);
+}
+
+p2p_status
+p2pi_engine_setup_make(p2pi_machine *self, const double *constants)
+{
+    p2p_status st;
+
+    p2pi_engine_setup_discard(self);
+    if ((st = make_engine(self, self->node.values, constants, &self->engine)) != P2P_OK)
+        return st == P2P_ENOTSUP ? refuse_method(self, constants) : st;
     if (self->given.role != NULL && p2pi_engine_traits_of(self->engine)->common)
         self->given.role->model = p2pi_engine_iterate(self->engine);
     return fit_components(self);
@@ -153,7 +201,7 @@ p2pi_engine_setup_search(const p2pi_machine *self, double *constants)
     char compressor[P2PI_SPEC_MAX];
     p2pi_engine_config config;
     p2pi_factors factors;
-    p2p_status st = configure(self, constants, compressor, &config);
+    p2p_status st = configure(self, self->node.values, constants, compressor, &config);
 
     config.patient = 0;
     config.paced = 0; /* the surrogate does tau steps, which are as long as those of a round */

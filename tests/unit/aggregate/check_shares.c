@@ -152,7 +152,7 @@ START_TEST(the_rule_of_a_program_may_report_shares)
 }
 END_TEST
 
-/* Lengths 5, 1, 2 and 50. The weight 0.7 is cut to 0.499 of all, and the others share 0.501. */
+/* Lengths 5, 1, 2 and 50. The weight 0.7 is cut to a third of all. */
 START_TEST(cgc_clips_the_longest_vector_and_limits_the_weights)
 {
     static const double v[][2] = { { 3, 4 }, { 1, 0 }, { 0, -2 }, { -30, 40 } }, weights[] = { 0.7, 0.1, 0.1, 0.1 };
@@ -162,8 +162,8 @@ START_TEST(cgc_clips_the_longest_vector_and_limits_the_weights)
 
     ck_ok(p2p_aggregator_new(&rule, "cgc", 3, 2, P2P_F64));
     ck_ok(p2p_aggregator_apply(rule, (p2p_view){ v[0], 2, P2P_F64 }, 3, others, weights, (p2p_vec){ z, 2, P2P_F64 }));
-    ck_assert_double_eq_tol(z[0], 0.499 * 3 + 0.167 * (1 + 0 - 3), 1e-12);
-    ck_assert_double_eq_tol(z[1], 0.499 * 4 + 0.167 * (0 - 2 + 4), 1e-12);
+    ck_assert_double_eq_tol(z[0], 3.0 / 3 + 2.0 / 9 * (1 + 0 - 3), 1e-12);
+    ck_assert_double_eq_tol(z[1], 4.0 / 3 + 2.0 / 9 * (0 - 2 + 4), 1e-12);
     for (size_t j = 0; j < 4; j++)
         ck_assert_double_eq(p2p_aggregator_shares(rule)[j].clipped, j == 3);
     p2p_aggregator_destroy(&rule);

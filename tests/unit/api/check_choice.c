@@ -111,14 +111,15 @@ START_TEST(a_named_method_gets_each_suitable_topology)
 END_TEST
 
 /* The keys name the problem, as for p2popt init. */
-START_TEST(tolerate_checks_the_problem_and_keeps_a_given_method)
+START_TEST(tolerate_follows_the_graph_and_keeps_a_given_method)
 {
     static const char *const given[] = { "method", NULL };
 
     ck_ok(p2p_swarm_set(swarm, "tolerate", "1"));
     ck_ok(p2p_swarm_set(swarm, "topology", "exponential"));
     ck_ok(p2p_swarm_set(swarm, "problem", "lasso"));
-    ck_fails(p2p_swarm_choose(swarm, &choice), P2P_ENOTSUP, "use topology complete, or method dgd");
+    ck_ok(p2p_swarm_choose(swarm, &choice));
+    ck_assert_str_eq(p2p_swarm_get(swarm, "method"), "robust-choco");
     ck_ok(p2p_swarm_set(swarm, "method", "dgd"));
     choice.given = given;
     ck_ok(p2p_swarm_choose(swarm, &choice));
@@ -138,7 +139,7 @@ choice_suite(void)
     tcase_add_loop_test(tc, own_tables_get_masks_if_the_keys_allow_them, 0, 14);
     tcase_add_test(tc, candidates_suit_the_problem);
     tcase_add_test(tc, a_named_method_gets_each_suitable_topology);
-    tcase_add_test(tc, tolerate_checks_the_problem_and_keeps_a_given_method);
+    tcase_add_test(tc, tolerate_follows_the_graph_and_keeps_a_given_method);
     suite_add_tcase(suite, tc);
     return suite;
 }

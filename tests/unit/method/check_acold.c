@@ -127,13 +127,13 @@ START_TEST(unfit_settings_are_refused_with_a_remedy)
         size_t batch;
         p2pi_storage storage;
     } rows[] = {
-        { "ring", "qinf:bits=4", NULL, "batch 4: expected 0; or use cold", .batch = 4 },
+        { "ring", "qinf:bits=4", NULL, "batch 4: expected 0", .batch = 4 },
         { "complete", "qinf:bits=4", "trimmed-mean:f=1", "robust-choco", .batch = 0 },
-        { "matchings", "qinf:bits=4", NULL, "use gt, cgt", .batch = 0 },
-        { "directed-ring", "qinf:bits=4", NULL, "use sgp", .batch = 0 },
-        { "ring", "sign", NULL, "use qinf:bits=4, topk or method cold", .batch = 0 },
-        { "ring", "randk:k=25%", NULL, "use qinf:bits=4, topk or method cold", .batch = 0 },
-        { "ring", "qinf:bits=4", NULL, "or method choco or cold", .storage = P2PI_STORE_SUM },
+        { "matchings", "qinf:bits=4", NULL, "changes from round to round", .batch = 0 },
+        { "directed-ring", "qinf:bits=4", NULL, "rows and columns sum to 1", .batch = 0 },
+        { "ring", "sign", NULL, "use qinf:bits=4 or topk", .batch = 0 },
+        { "ring", "randk:k=25%", NULL, "use qinf:bits=4 or topk", .batch = 0 },
+        { "ring", "qinf:bits=4", NULL, "use state auto", .storage = P2PI_STORE_SUM },
     };
 
     trial_open_logistic(&t, rows[_i].topology, 6, "logistic", "sample:heart");

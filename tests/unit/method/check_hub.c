@@ -404,7 +404,7 @@ static const struct {
     const char *topology, *method, *compressor, *says;
 } refused[] = {
     { "ring", "marina", "randk:k=4", "needs a root" },
-    { "star", "marina", "topk:k=4", "is not unbiased; use 3pcv5" },
+    { "star", "marina", "topk:k=4", "is not unbiased" },
     { "star", "dasha", "topk:k=4", "is not unbiased" },
     { "star", "dasha-sync-mvr", "randk:k=4", "needs a problem with rows" },
     { "star", "clag", "randk:k=4", "is not contractive" },

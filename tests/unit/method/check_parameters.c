@@ -75,7 +75,7 @@ START_TEST(rules_are_for_methods_that_mix)
 {
     t.aggregator = "median";
     ck_fails(trial_start(&t, "sgp", "identity"), P2P_ENOTSUP,
-             "method \"sgp\" supports only the mean: aggregator \"median\" works with robust-gossip");
+             "method \"sgp\" supports only the mean, and not aggregator \"median\"");
     ck_ok(trial_start(&t, "choco", "identity"));
     ck_assert_ptr_null(p2pi_engine_warning(t.swarm.engines[0]));
     ck_ok(trial_start(&t, "cold", "identity"));

@@ -32,12 +32,12 @@ static const struct {
 } unfit[] = {
     { "one-peer", "cold", "qinf:bits=2", "method \"cold\" ties its duals to one symmetric W" },
     { "matchings", "dyna-cold:decay=0.99", "binary", "changes from round to round" },
-    { "matchings", "lead", "qinf:bits=2", "use gt, cgt, beer, choco or dgd" },
+    { "matchings", "lead", "qinf:bits=2", "changes from round to round" },
     { "erdos-renyi:p=0.5,redraw=yes", "nids", "identity", "method \"nids\" ties its duals" },
     { "one-peer", "extra", "identity", "method \"extra\" ties its duals" },
     { "directed-ring", "dgd", "identity", "weights whose rows and columns sum to 1" },
-    { "directed-ring", "cold", "identity", "use sgp" },
-    { "ring", "one-peer", "identity", "use topology one-peer or matchings, or method dgd" },
+    { "directed-ring", "cold", "identity", "rows and columns sum to 1" },
+    { "ring", "one-peer", "identity", "use topology one-peer or matchings" },
 };
 
 START_TEST(what_cannot_work_is_refused)
