@@ -45,20 +45,28 @@ typedef struct {
      * x = argmin of f_i(x) + sum_k w[k] (x[k] - t[k])^2 / 2 on X_i. The arrays have dim entries. x has the last result,
      * at first zeros. w[k] >= 0, and it is 0 for private entries. An error ends this node.
      *
-     * With budgets, a check also calls it with very large w and t. That result is no iterate, and an error is ignored.
+     * The search for the first penalty and the check of the budgets also call it, with extreme w and t. These results are
+     * no iterates, and their errors are ignored.
      */
     p2p_status (*solve)(void *user, const double *w, const double *t, double *x);
     /** Instead of `solve`: g = gradient of f_i at x. The library does 30 projected gradient steps in each round. */
     p2p_status (*grad)(void *user, const double *x, double *g);
     double smoothness;     /* with grad: Lipschitz constant of the gradient, above 0 */
     const double *lo, *hi; /* with grad: dim bounds of X_i, which may be infinite. NULL: none */
+    /**
+     * The doubles of `warm_start` in a report of this node from an earlier run; NULL: none. Costs, sets and shares may
+     * have changed since then. The sizes, the units and the graph must be the same.
+     */
+    const double *warm_start;
+    size_t warm_start_count;
 } p2p_local_vt;
 
 /**
  * Make the problem of one node, for p2p_node_config or p2p_swarm_run. The table and its arrays are copied.
  *
  * Unless the swarm has other values, the node uses the method admm and the tolerance 1e-6. The tolerance applies to the
- * residuals, which bound no error. Events, reports, p2p_node_read and p2p_node_solution give the own x: dim doubles.
+ * relative residuals, which bound no error. Events, reports, p2p_node_read and p2p_node_solution give the own x: dim
+ * doubles. Reports also have the prices of the budgets.
  * A budget that cannot be met ends all nodes with P2P_EDIVERGED.
  *
  * The problem has no oracles. Its p2p_problem_dim is the length of the messages, budgets + width.
@@ -77,7 +85,7 @@ P2P_API const p2p_local_vt *p2p_local_table(const p2p_problem *problem);
 /**
  * Call `solve` of the table, or do the gradient steps.
  *
- * @param residual set to the relative residual of the last gradient step; 0 with `solve`.
+ * @param residual set to the largest entry of the last gradient step, times the smoothness; 0 with `solve`.
  * @return P2P_OK; P2P_EINVAL: the problem has no local variables; P2P_EUSER: a result is not finite; a callback's status.
  */
 P2P_API p2p_status p2p_local_solve(p2p_problem *problem, const double *w, const double *t, double *x,

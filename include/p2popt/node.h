@@ -204,6 +204,11 @@ typedef struct {
     uint64_t local_steps; /* since this node has started; 0 without the swarm key `every` */
     p2p_waiting waiting;
     p2p_verdict verdict; /* final in the last report */
+    /**
+     * With local variables (local.h), else no data. `prices` has one double for each budget: the fall of the total cost
+     * if the budget grows by one unit. A copy of `warm_start` lets a later run begin at this solution.
+     */
+    p2p_view prices, warm_start;
 } p2p_report;
 
 /**

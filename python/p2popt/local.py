@@ -28,6 +28,8 @@ class LocalResult:
     nodes: int  #: nodes that this check includes
     bits: int  #: payload bits, counted once for all receivers
     verdict: Verdict  #: whether x has converged
+    prices: np.ndarray  #: for each budget, the fall of the total cost if it grows by one unit
+    warm_start: np.ndarray = dataclasses.field(repr=False)  #: the state from which a later run can start
 
 
 def _count(name: str, value: int) -> int:
@@ -88,7 +90,7 @@ class LocalProblem:
             raise InvalidArgument(f"{name} has the shape {array.shape}: expected ({self._dim},)")
         return array
 
-    def _table(self, run: "_Run", width: int) -> Any:
+    def _table(self, run: "_Run", width: int, start: LocalResult | None) -> Any:
         def array(entries: Any) -> np.ndarray:
             return np.frombuffer(ffi.buffer(entries, 8 * self._dim))
 
@@ -100,17 +102,22 @@ class LocalProblem:
             array(g)[:] = self._checked("the result of grad", self._grad(array(x).copy()))
             return lib.P2P_OK
 
-        table = sized("p2p_local_vt", width=width, **self._members)
+        members = dict(self._members, width=width)
+        if start is not None:
+            state = np.array(start.warm_start, float)
+            members.update(warm_start=pointer("double", state), warm_start_count=state.size)
+        run.borrowed.append(members)
+        table = sized("p2p_local_vt", **members)
         if self._solve is not None:
             table.solve = run.callback("p2p_status(void *, double *, double *, double *)", solve, lib.P2P_EUSER)
         if self._grad is not None:
             table.grad = run.callback("p2p_status(void *, double *, double *)", grad, lib.P2P_EUSER)
         return table
 
-    def run(self, swarm: Swarm) -> LocalResult:
-        """Run the node of this process to its end. Warnings and errors are those of `solve_local` and of `Node`."""
+    def run(self, swarm: Swarm, start: LocalResult | None = None) -> LocalResult:
+        """Run the node of this process to its end. `start`, warnings and errors are as in `solve_local` and `Node`."""
         run, node, event = _Run(), ffi.new("p2p_node **"), sized("p2p_event")
-        problem = new("p2p_problem", lib.p2p_problem_local, self._table(run, self._width), ffi.NULL)
+        problem = new("p2p_problem", lib.p2p_problem_local, self._table(run, self._width, start), ffi.NULL)
         with contextlib.ExitStack() as cleanup:
             cleanup.callback(lib.p2p_node_destroy, node)
             open_node(swarm, cleanup, node, problem=problem, on_report=run.on_report)
@@ -138,23 +145,24 @@ class _Run:
 
     def __init__(self) -> None:
         self.stop = ffi.new("int *")
-        self._callbacks: list[Any] = []
+        self.borrowed: list[Any] = []  # by the library
         self._error: BaseException | None = None
         self._results: dict[int, LocalResult] = {}
         self.on_report = self.callback("void(void *, p2p_report *)", self._report)
 
     def callback(self, signature: str, function: Callable[..., Any], error: int | None = None) -> Any:
-        self._callbacks.append(ffi.callback(signature, function, error, self._fail))
-        return self._callbacks[-1]
+        self.borrowed.append(ffi.callback(signature, function, error, self._fail))
+        return self.borrowed[-1]
 
     def _fail(self, _class: type, error: BaseException, _traceback: Any) -> None:
-        """The library ignores an error in the check of the budgets. Ctrl-C must end the run even then."""
+        """The library ignores the errors of trial calls. Ctrl-C must end the run even then."""
         if not self.stop[0]:
             self._error, self.stop[0] = error, not isinstance(error, Exception)
 
     def _report(self, _user: Any, r: Any) -> None:
         if r.end:
             figures = end_name(r.end), r.round, r.residual, r.checked, r.bits_sent, verdict_of(r.verdict)
+            figures += array_of(r.prices).copy(), array_of(r.warm_start).copy()
             self._results[r.rank] = LocalResult(array_of(r.x).copy(), *figures)
 
     def check(self, status: int) -> None:
@@ -172,11 +180,16 @@ class _Run:
 
 
 def solve_local(
-    problems: Sequence[LocalProblem], *, transport: str = "sim", **settings: Setting
+    problems: Sequence[LocalProblem],
+    *,
+    start: Sequence[LocalResult] | None = None,
+    transport: str = "sim",
+    **settings: Setting,
 ) -> list[LocalResult]:
     """Run one node for each problem in this process, and return their results in the order of rank.
 
     Args:
+        start: the results of an earlier run with the same sizes, units and graph, at which this run begins.
         transport: as in `solve`.
         settings: keys of p2popt-swarm(5), with "_" for "-". The default method is admm. Unless `rounds` is given,
             the tolerance is 1e-6. A ToleranceWarning reports a miss.
@@ -188,7 +201,11 @@ def solve_local(
     """
     swarm, run = Swarm(len(problems), **settings), _Run()
     width = max((problem._width for problem in problems), default=0)
-    tables = [problem._table(run, width) for problem in problems]
+    if start is not None and len(start) != len(problems):
+        raise InvalidArgument(
+            f"start has {len(start)} results: expected one for each of the {len(problems)} problems"
+        )
+    tables = [problem._table(run, width, start and start[rank]) for rank, problem in enumerate(problems)]
 
     def problem_of(_user: Any, rank: int, out: Any) -> int:
         return lib.p2p_problem_local(out, tables[rank], ffi.NULL)

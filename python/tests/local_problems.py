@@ -31,9 +31,9 @@ class Problem:
     best: np.ndarray | None  # the first entries of each x, from a model of the whole system; None: infeasible
     equalities: int = 0
 
-    def text(self):
+    def text(self, units):
         width = max(len(p.c) - len(p.share) for p in self.parts)
-        numbers = [len(self.parts)]
+        numbers = [*units, len(self.parts)]
         for p in self.parts:
             G, h = np.vstack([p.A, -p.A]), np.r_[p.hi, np.negative(p.lo)]
             numbers += [
@@ -187,6 +187,28 @@ def dispatch(load=0.6, money=1, power=1):
     return Problem(parts, lattice(5), None if best is None else power * best[:, None], 1)
 
 
+def generators(loads=(40, 60, 30, 70, 50, 33.4), equalities=1):
+    """Six generators with quadratic costs on a ring meet the sum of the loads, or only stay below it."""
+    slopes, costs = (0.0075, 0.035, 0.125, 0.01668, 0.05, 0.05), (2, 1.75, 1, 3.25, 3, 3)
+    rows = zip(slopes, costs, (50, 20, 15, 10, 10, 12), (200, 80, 50, 35, 30, 40), loads)
+    parts = [Part(a * np.eye(1), np.array([b]), np.eye(1), [lo], [hi], share=[load]) for a, b, lo, hi, load in rows]
+    return with_budgets(parts, [(i, (i + 1) % 6) for i in range(6)], equalities)
+
+
+def slack_budget():
+    return generators(equalities=0)
+
+
+def load_at_one_node():
+    return generators((283.4, 0, 0, 0, 0, 0))
+
+
+def rigid_load():
+    """All shares are 0, and the last node must consume 283.4. So no node wants to leave its share."""
+    parts = [*generators([0] * 6).parts, Part(np.zeros((1, 1)), np.zeros(1), np.eye(1), [-284], [-283.4], share=[0])]
+    return with_budgets(parts, [(i, (i + 1) % 7) for i in range(7)], 1)
+
+
 def mixed():
     """9 nodes have an equality, an inequality, and a value that equals that of each neighbour."""
     rng, edges, parts = np.random.default_rng(16), lattice(3), []
@@ -207,12 +229,14 @@ class Run:
     last: int
 
 
-def run(problem, cut=(0, 0, 0, 0), faults=0, **settings):
+def run(problem, cut=(0, 0, 0, 0), faults=0, units=(1, 1), **settings):
+    """`units` has factors of x and of the cost. A setting None has the default of the library."""
     keys = {"topology": "edges:" + "/".join(f"{u}-{v}" for u, v in problem.edges), "rounds": 3000, "report_every": 0}
     keys.update(round_timeout=0.1, round_timeout_most=0.1)
-    words = [word for key, value in {**keys, **settings}.items() for word in (key.replace("_", "-"), str(value))]
+    keys = {key: value for key, value in {**keys, **settings}.items() if value is not None}
+    words = [word for key, value in keys.items() for word in (key.replace("_", "-"), str(value))]
     command = [Path(os.environ["BUILDDIR"], "quadratic_swarm"), str(faults), " ".join(map(str, cut)), *words]
-    done = subprocess.run(command, input=problem.text(), capture_output=True, text=True, timeout=300)
+    done = subprocess.run(command, input=problem.text(units), capture_output=True, text=True, timeout=300)
     lines = [np.array(line.split(), float) for line in done.stdout.splitlines()]
     final, rounds = {line[0]: line for line in lines}, {}
     for line in lines:

@@ -22,6 +22,17 @@ largest_price(const p2p_local_vt *f, const double *mean)
     return largest;
 }
 
+/* Returns the largest entry of two arrays, or 1 if all are 0. */
+static double
+size_of(const double *a, const double *b, size_t count)
+{
+    double size = 0;
+
+    for (size_t k = 0; k < count; k++)
+        size = fmax(size, fmax(fabs(a[k]), fabs(b[k])));
+    return size > 0 ? size : 1;
+}
+
 /*
  * y is the projection of a distant point: the large weight makes the cost negligible. Returns the uncertainty of p'y for
  * a largest price of 1. It is infinite if y follows the distant point, because the set may then be unbounded.
@@ -32,12 +43,13 @@ probe(p2p_problem *problem, const double *mean, const double *x, double *work, d
     const p2p_local_vt *f = p2p_local_table(problem);
     const double price = largest_price(f, mean);
     double *w = work, *t = w + f->dim, *y = t + f->dim;
-    double size = 1, squares = 0, unused;
+    const double size = size_of(x, f->share, f->budgets), length = size_of(x + f->budgets, x + f->budgets, f->shared);
+    double squares = 0, unused;
 
-    for (size_t k = 0; k < f->budgets; k++)
-        size = fmax(size, fmax(fabs(x[k]), fabs(f->share[k])));
     for (size_t k = 0; k < f->dim; k++) {
-        w[k] = k < f->budgets ? far * fmax(1, price) : k < f->budgets + f->shared;
+        w[k] = k < f->budgets + f->shared ? price * size / (length * length) : 0;
+        if (k < f->budgets)
+            w[k] = far * fmax(1, price / size);
         t[k] = k < f->budgets ? f->share[k] - far * size * price_of(f, mean, k) / price : x[k];
         y[k] = x[k];
     }

@@ -41,6 +41,17 @@ check_sizes(const p2p_local_vt *f)
 }
 
 static p2p_status
+check_warm_start(const p2p_local_vt *f)
+{
+    if ((f->warm_start == NULL) != (f->warm_start_count == 0))
+        return p2p_fail(P2P_EINVAL, "warm_start and warm_start_count: expected both or neither");
+    for (size_t k = 0; k < f->warm_start_count; k++)
+        if (!isfinite(f->warm_start[k]))
+            return p2p_fail(P2P_EINVAL, "warm_start[%zu] is %g: expected a finite number", k, f->warm_start[k]);
+    return P2P_OK;
+}
+
+static p2p_status
 check_copies(const p2p_local_vt *f)
 {
     if (f->copy_count > 0 && f->copies == NULL)
@@ -109,6 +120,7 @@ attach(p2p_problem *problem, p2p_local_vt f, void *user)
     f.size = sizeof f;
     f.share = copy_of(arena, f.share, f.budgets, sizeof *f.share);
     f.copies = copy_of(arena, f.copies, f.copy_count, sizeof *f.copies);
+    f.warm_start = copy_of(arena, f.warm_start, f.warm_start_count, sizeof *f.warm_start);
     f.lo = f.lo != NULL ? copy_of(arena, f.lo, f.dim, sizeof *f.lo) : NULL;
     f.hi = f.hi != NULL ? copy_of(arena, f.hi, f.dim, sizeof *f.hi) : NULL;
     *self = (local_problem){ .table = f, .user = user, .g = copy_of(arena, NULL, f.dim, sizeof *self->g) };
@@ -142,7 +154,8 @@ p2p_problem_local(p2p_problem **out, const p2p_local_vt *given, void *user)
     if ((st = p2pi_sized_read("p2p_local_vt", given, P2PI_SIZE_WITH(p2p_local_vt, hi), &f, sizeof f)) != P2P_OK)
         return st;
     f.width = f.width > 0 ? f.width : f.shared;
-    if ((st = check_sizes(&f)) != P2P_OK || (st = check_copies(&f)) != P2P_OK || (st = check_solver(&f)) != P2P_OK)
+    if ((st = check_sizes(&f)) != P2P_OK || (st = check_copies(&f)) != P2P_OK || (st = check_solver(&f)) != P2P_OK ||
+        (st = check_warm_start(&f)) != P2P_OK)
         return p2pi_fail_context(st, "local problem");
     layer.rows = f.budgets + f.width;
     if ((st = p2p_problem_callback(out, &message, NULL, P2P_F64)) == P2P_OK && (st = attach(*out, f, user)) != P2P_OK)
@@ -187,7 +200,7 @@ descend(local_problem *self, const double *w, const double *t, double *x, double
     for (size_t k = 0; k < f->dim && st == P2P_OK; k++) {
         const double next = project(f, k, x[k] - (self->g[k] + w[k] * (x[k] - t[k])) / (f->smoothness + w[k]));
 
-        *residual = fmax(*residual, f->smoothness * fabs(next - x[k]) / fmax(1, fabs(self->g[k])));
+        *residual = fmax(*residual, f->smoothness * fabs(next - x[k]));
         x[k] = next;
     }
     return st;
@@ -202,6 +215,8 @@ p2p_local_solve(p2p_problem *problem, const double *w, const double *t, double *
 
     if (f == NULL)
         return p2p_fail(P2P_EINVAL, "%s: expected a problem of p2p_problem_local", __func__);
+    if (problem->muted)
+        return p2p_fail(P2P_EINVAL, "%s: the run has not begun", __func__);
     self = problem->user_data;
     *residual = 0;
     if (f->solve != NULL)

@@ -6,6 +6,7 @@
  * FAULTS is the number of random faults. CUT is "U V FROM UNTIL": the link between U and V loses all messages in these
  * rounds. With V = U, the node is
  * killed and starts again without its state. Each report gives a line with rank, round, end, absent neighbours and x.
+ * PROBLEMS begins with two factors of x and of the cost, which give the units that the library sees.
  */
 #include "quadratic_program.h"
 
@@ -28,6 +29,8 @@ static struct {
 static struct {
     unsigned u, v, from, until;
 } cut;
+
+static double length, money;
 
 static double
 number(void)
@@ -56,6 +59,23 @@ read_numbers(double *to, size_t n)
         to[k] = number();
 }
 
+static p2p_status
+solve_in_units(void *user, const double *w, const double *t, double *x)
+{
+    const size_t dim = ((const quadratic_program *)user)->dim;
+    double weights[PROGRAM_DIM], targets[PROGRAM_DIM];
+    p2p_status st;
+
+    for (size_t k = 0; k < dim; k++) {
+        weights[k] = w[k] * length * length / money;
+        targets[k] = t[k] / length;
+        x[k] /= length;
+    }
+    st = quadratic_program_solve(user, weights, targets, x);
+    p2p_vec_scale((p2p_vec){ x, dim, P2P_F64 }, length);
+    return st;
+}
+
 static void
 read_node(size_t rank)
 {
@@ -64,10 +84,9 @@ read_node(size_t rank)
     size_t *const sizes[] = { &table->dim,    &table->budgets, &table->equalities,
                               &table->shared, &table->width,   &table->copy_count };
 
-    *table = (p2p_local_vt){ .size = sizeof *table,
-                             .share = nodes[rank].share,
-                             .copies = nodes[rank].copies,
-                             .solve = quadratic_program_solve };
+    *table = (p2p_local_vt){
+        .size = sizeof *table, .share = nodes[rank].share, .copies = nodes[rank].copies, .solve = solve_in_units
+    };
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++)
         *sizes[i] = count(PROGRAM_DIM);
     f->dim = table->dim;
@@ -78,6 +97,7 @@ read_node(size_t rank)
         c->source = count(PROGRAM_DIM);
     }
     read_numbers(nodes[rank].share, table->budgets);
+    p2p_vec_scale((p2p_vec){ nodes[rank].share, table->budgets, P2P_F64 }, length);
     for (size_t i = 0; i < f->dim; i++)
         read_numbers(f->H[i], f->dim);
     read_numbers(f->c, f->dim);
@@ -100,7 +120,7 @@ report(void *user, const p2p_report *r)
     nodes[r->rank].round = r->round;
     printf("%zu %u %d %zu", r->rank, (unsigned)r->round, (int)r->end, r->absent);
     for (size_t k = 0; k < r->x.dim; k++)
-        printf(" %.12g", p2p_vec_get(r->x, k));
+        printf(" %.12g", p2p_vec_get(r->x, k) / length);
     putchar('\n');
 }
 
@@ -162,6 +182,8 @@ main(int argc, char **argv)
 
     if (argc < 3 || sscanf(argv[2], "%u %u %u %u", &cut.u, &cut.v, &cut.from, &cut.until) != 4)
         return 2;
+    length = number();
+    money = number();
     st = p2p_swarm_new(&config.swarm);
     for (int i = 3; i + 1 < argc && st == P2P_OK; i += 2)
         st = p2p_swarm_set(config.swarm, argv[i], argv[i + 1]);

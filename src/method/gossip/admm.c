@@ -9,24 +9,41 @@
  *     z += 1.5 ((e_i + e_j)/2 - z);  u += 1.5 rho (e_i - e_j)/2
  *
  * Each price also has a coupling inside the node, whose other end keeps the price of an inequality at 0 or above.
+ * admm_penalty.h chooses the first rho, and couplings.c adapts it.
  *
  * Sources: Bastianello, Carli, Schenato, Todescato, arXiv:1901.09252; Banjac, Rey, Goulart, Lygeros, ACC 2019.
  */
 #include "method/gossip/admm_edge.h"
+#include "method/gossip/admm_penalty.h"
 #include "method/method_tables.h"
 
 #include <math.h>
+#include <string.h>
+
+/* What a block remembers, also for a warm start. */
+typedef struct {
+    double rho;   /* the first penalty. It converts between the units of z and u */
+    double early; /* the largest |z| or |u| / rho of this node in the first rounds */
+} block_scale;
 
 /* Prices and shared entries have different units, so they have separate messages and penalties. */
 typedef struct {
     size_t offset, dim; /* in the iterate v */
     p2p_collective *references;
     double rate, damping; /* of the references, and of the updates of z and u */
+    p2pi_admm_weight weight;
+    block_scale *scale;
 } entry_block;
 
 typedef struct {
     p2p_method_options common;
+    double penalty;
     const p2p_local_vt *f;
+    p2p_vec state;  /* the scales, the own x, the prices, then all couplings */
+    double *price;  /* of each budget, in the state */
+    double *search; /* work of the search for the first penalty */
+    int has_begun;
+    p2pi_entry_size *sizes; /* like v */
     entry_block prices, shared;
     p2pi_admm_edge *edges;
     size_t degree;
@@ -55,9 +72,25 @@ may_have_copies(const p2pi_admm_edge *e)
     return e->f->width > 0 && (!e->status->known || !p2pi_couplings_are_empty(e->copies));
 }
 
+/* The couplings of a warm start and of a checkpoint have their penalties. */
+static void
+begin(admm *s)
+{
+    const double given = p2p_is_auto(s->penalty) ? 0 : s->penalty;
+
+    s->prices.scale->rho = p2pi_admm_price_penalty(given > 0 ? given : p2pi_admm_agreed_weight(&s->prices.weight));
+    s->shared.scale->rho = given > 0 ? given : p2pi_admm_agreed_weight(&s->shared.weight);
+    p2pi_couplings_begin(s->inner, s->prices.scale->rho);
+    for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
+        p2pi_couplings_begin(e->prices, s->prices.scale->rho);
+        p2pi_couplings_begin(e->copies, s->shared.scale->rho);
+    }
+    s->has_begun = 1;
+}
+
 /*
  * A failed edge loses its prices, so that the other nodes divide the budgets among themselves. Copies keep their terms.
- * In round 0, all ends have the same zeros. Without these terms, the first prices would overshoot.
+ * In round 0, all ends have the same start. Without these terms, the first prices would overshoot.
  */
 static void
 add_couplings(admm *s, const double *v, uint32_t round)
@@ -77,9 +110,61 @@ add_couplings(admm *s, const double *v, uint32_t round)
     /* Without its unknown copies, the local problem may have no solution. A proximal term stands for them. */
     for (size_t k = s->shared.offset; k < s->weights.dim && !is_complete; k++)
         if (weights[k] == 0) {
-            weights[k] = 1;
-            sums[k] = v[k];
+            weights[k] = s->shared.scale->rho;
+            sums[k] = weights[k] * v[k];
         }
+}
+
+static p2pi_entry_size
+with_floors(p2pi_entry_size size, double rho, double least)
+{
+    return (p2pi_entry_size){ fmax(size.z, fmax(1e-3 * size.u / rho, least)),
+                              fmax(size.u, rho * fmax(1e-3 * size.z, least)) };
+}
+
+/*
+ * A residual is relative to the largest value or multiplier of the block, but at most to 100 times that of its own entry,
+ * whose unit may be another one. Either number may tend to 0, so each has a floor from the other one. The first rounds
+ * give a lower floor, for entries at which both tend to 0.
+ */
+static void
+widen(const entry_block *b, p2pi_entry_size *sizes, int is_early)
+{
+    const double rho = b->scale->rho;
+    p2pi_entry_size all = { 0, 0 };
+    double least;
+
+    for (size_t k = 0; k < b->dim; k++)
+        all = (p2pi_entry_size){ fmax(all.z, sizes[k].z), fmax(all.u, sizes[k].u) };
+    if (is_early)
+        b->scale->early = fmax(b->scale->early, fmax(all.z, all.u / rho));
+    least = 1e-6 * b->scale->early;
+    all = with_floors(all, rho, least);
+    for (size_t k = 0; k < b->dim; k++) {
+        const p2pi_entry_size own = with_floors(sizes[k], rho, least);
+
+        sizes[k] = (p2pi_entry_size){ fmin(all.z, 100 * own.z), fmin(all.u, 100 * own.u) };
+    }
+}
+
+/* Returns the size of the gradient of the cost: the largest price, or multiplier of a copy. */
+static double
+measure(admm *s, const p2p_context *m)
+{
+    const int is_early = m->round <= m->setting->diameter + 2;
+    double gradient = 0;
+
+    memset(s->sizes, 0, m->x.dim * sizeof *s->sizes);
+    p2pi_couplings_measure(s->inner, s->sizes);
+    for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
+        p2pi_couplings_measure(e->prices, s->sizes);
+        p2pi_couplings_measure(e->copies, s->sizes + s->shared.offset);
+    }
+    widen(&s->prices, s->sizes, is_early);
+    widen(&s->shared, s->sizes + s->shared.offset, is_early);
+    for (size_t k = 0; k < m->x.dim; k++)
+        gradient = fmax(gradient, k < s->shared.offset ? s->sizes[k].z : s->sizes[k].u);
+    return gradient;
 }
 
 static p2p_status
@@ -88,6 +173,7 @@ solve(admm *s, p2p_context *m)
     const p2p_local_vt *f = s->f;
     const double *weights = entries(s->weights), *sums = entries(s->sums);
     double *w = entries(s->w), *t = entries(s->t), *x = entries(m->personal), *v = entries(m->x);
+    const double gradient = measure(s, m);
     p2p_status st;
 
     for (size_t k = 0; k < f->budgets; k++) {
@@ -100,6 +186,8 @@ solve(admm *s, p2p_context *m)
     }
     if ((st = p2p_local_solve(m->problem, w, t, x, &s->residual)) != P2P_OK)
         return st;
+    if (s->residual > 0)
+        s->residual /= gradient;
     for (size_t k = 0; k < f->budgets; k++)
         v[k] = (sums[k] + x[k] - f->share[k]) / weights[k];
     for (size_t k = f->budgets; k < m->x.dim; k++)
@@ -107,10 +195,14 @@ solve(admm *s, p2p_context *m)
     return P2P_OK;
 }
 
+/* The error of a compressed first message would spoil a warm start. */
 static p2p_status
 send_block(p2p_context *m, const entry_block *b)
 {
-    return b->dim > 0 ? p2p_send(m, b->references, (p2p_view){ entries(m->x) + b->offset, b->dim, P2P_F64 }) : P2P_OK;
+    if (b->dim == 0)
+        return P2P_OK;
+    p2p_use_other(m, b->references, m->round == 0);
+    return p2p_send(m, b->references, (p2p_view){ entries(m->x) + b->offset, b->dim, P2P_F64 });
 }
 
 /* An edge that was not heard in the last round needs no offer yet. */
@@ -134,6 +226,8 @@ send(void *self, p2p_context *m)
     admm *s = self;
     p2p_status st;
 
+    if (!s->has_begun)
+        begin(s);
     for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
         if (e->status->due != m->round)
             p2pi_admm_edge_drop(e);
@@ -181,7 +275,8 @@ residual_of(const admm *s, const p2pi_admm_edge *e, const double *v, int is_hear
         return is_heard || may_have_copies(e) ? INFINITY : 0;
     if (!is_heard)
         return INFINITY;
-    return fmax(p2pi_couplings_residual(e->prices, v), p2pi_couplings_residual(e->copies, v + s->shared.offset));
+    return fmax(p2pi_couplings_residual(e->prices, v, s->sizes),
+                p2pi_couplings_residual(e->copies, v + s->shared.offset, s->sizes + s->shared.offset));
 }
 
 static p2p_status
@@ -204,15 +299,15 @@ update_edge(admm *s, p2p_context *m, size_t j, p2p_view offers)
 static void
 update_inner(admm *s, const double *v)
 {
-    double *other = entries(s->sums);
+    double *other = s->price;
 
     for (size_t k = 0; k < s->f->budgets; k++) {
         const p2pi_coupling *c = &s->inner->at[k];
 
         other[k] = fmax(c->z + c->u / s->inner->rho, k < s->f->equalities ? -INFINITY : 0);
     }
-    s->residual = fmax(s->residual, p2pi_couplings_residual(s->inner, v));
-    s->residual = fmax(s->residual, p2pi_couplings_residual(s->inner, other));
+    s->residual = fmax(s->residual, p2pi_couplings_residual(s->inner, v, s->sizes));
+    s->residual = fmax(s->residual, p2pi_couplings_residual(s->inner, other, s->sizes));
     p2pi_couplings_update(s->inner, v, other, 1);
 }
 
@@ -238,7 +333,11 @@ receive(void *self, p2p_context *m)
 static void
 conclude(const void *self, p2p_conclusion *out)
 {
-    out->bound = ((const admm *)self)->residual;
+    const admm *s = self;
+
+    out->bound = s->residual;
+    out->prices = (p2p_view){ s->price, s->f->budgets, P2P_F64 };
+    out->warm_start = p2p_view_of(s->state);
 }
 
 /* ---- the start */
@@ -250,7 +349,10 @@ conclude(const void *self, p2p_conclusion *out)
 static p2p_status
 open_block(p2p_context *m, entry_block *b, const char *name, size_t offset, size_t dim)
 {
-    p2p_collective_config config = { .name = name, .route = P2P_GOSSIP, .memory = P2P_REFERENCE, .dim = dim };
+    static const char *const uncompressed[] = { "identity", NULL };
+    p2p_collective_config config = {
+        .name = name, .route = P2P_GOSSIP, .others = uncompressed, .memory = P2P_REFERENCE, .dim = dim
+    };
     const p2p_compressor_constants *compressor;
     double error, progress;
     p2p_status st;
@@ -263,6 +365,8 @@ open_block(p2p_context *m, entry_block *b, const char *name, size_t offset, size
     progress = compressor->traits & P2P_UNBIASED ? 1 / (1 + error) : fmax(1 - error, 1 / (double)dim);
     b->damping = 4 / round(4 / progress);
     config.rate = config.gain = b->rate = compressor->traits & P2P_UNBIASED ? b->damping : 1;
+    if ((st = p2p_agree_max(m, &b->weight.above)) != P2P_OK || (st = p2p_agree_max(m, &b->weight.below)) != P2P_OK)
+        return st;
     return p2p_open(m, &b->references, &config);
 }
 
@@ -284,19 +388,46 @@ open_joining(admm *s, p2p_context *m)
     return st == P2P_OK ? p2p_vector(m, NULL, P2P_SCRATCH, config.dim, &s->offers) : st;
 }
 
+/* Sets *next to the memory of the couplings. */
+static p2p_status
+make_state(admm *s, p2p_context *m, double **next)
+{
+    const p2p_local_vt *f = s->f;
+    const size_t scales = 2 * sizeof(block_scale) / sizeof(double), own = scales + f->dim + f->budgets;
+    const size_t size = own + p2pi_couplings_size(f->budgets) + s->degree * p2pi_admm_edge_size(f);
+    const p2p_status st = p2p_vector(m, "state", P2P_OWN, size, &s->state);
+
+    if (st != P2P_OK)
+        return st;
+    if (f->warm_start != NULL && f->warm_start_count != size)
+        return p2p_fail(
+            P2P_EINVAL,
+            "local problem: warm_start has %zu numbers: expected the %zu of node %zu, from a run with the "
+            "same sizes and the same graph",
+            f->warm_start_count, size, m->setting->rank);
+    if (f->warm_start != NULL)
+        memcpy(s->state.data, f->warm_start, size * sizeof(double));
+    s->prices.scale = s->state.data;
+    s->shared.scale = s->prices.scale + 1;
+    m->personal = (p2p_vec){ entries(s->state) + scales, f->dim, P2P_F64 };
+    s->price = entries(m->personal) + f->dim;
+    *next = entries(s->state) + own;
+    return P2P_OK;
+}
+
 static p2p_status
 make_edges(admm *s, p2p_context *m)
 {
     const p2p_neighbourhood near = p2p_topology_at(p2p_graph(m), m->setting->rank);
     const p2p_local_vt *f = s->f;
-    const size_t size = p2pi_couplings_size(f->budgets) + near.degree * p2pi_admm_edge_size(f);
-    p2p_vec state;
-    p2p_status st = p2p_vector(m, "couplings", P2P_OWN, size, &state);
-    double *next = entries(state);
+    double *next = NULL;
+    p2p_status st;
 
-    if (st != P2P_OK || (s->edges = p2p_alloc(m, (near.degree + 1) * sizeof *s->edges)) == NULL)
-        return P2P_ENOMEM;
     s->degree = near.degree;
+    if ((st = make_state(s, m, &next)) != P2P_OK)
+        return st;
+    if ((s->edges = p2p_alloc(m, (near.degree + 1) * sizeof *s->edges)) == NULL)
+        return P2P_ENOMEM;
     s->inner = p2pi_couplings_take(&next, f->budgets);
     for (size_t k = 0; k < f->budgets; k++)
         p2pi_couplings_connect(s->inner, k, k, k);
@@ -314,8 +445,10 @@ make_vectors(admm *s, p2p_context *m)
 {
     p2p_status st;
 
-    if ((st = p2p_vector(m, "own x", P2P_OWN, s->f->dim, &m->personal)) != P2P_OK ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, s->f->dim, &s->w)) != P2P_OK ||
+    if ((s->sizes = p2p_alloc(m, m->x.dim * sizeof *s->sizes)) == NULL ||
+        (s->search = p2p_alloc(m, P2PI_ADMM_SEARCH_WORK * s->f->dim * sizeof *s->search)) == NULL)
+        return P2P_ENOMEM;
+    if ((st = p2p_vector(m, NULL, P2P_SCRATCH, s->f->dim, &s->w)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, s->f->dim, &s->t)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->weights)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->sums)) != P2P_OK)
@@ -343,9 +476,26 @@ start(void *self, p2p_context *m)
     return make_vectors(s, m);
 }
 
+static void
+initial(void *self, p2p_context *m)
+{
+    admm *s = self;
+
+    if (s->prices.scale->rho > 0 && s->shared.scale->rho > 0) {
+        s->prices.weight = p2pi_admm_known_weight(p2pi_admm_price_penalty(s->prices.scale->rho));
+        s->shared.weight = p2pi_admm_known_weight(s->shared.scale->rho);
+    } else if (p2p_is_auto(s->penalty)) {
+        s->prices.weight = p2pi_admm_find_weight(m->problem, 0, s->f->budgets, s->search);
+        s->shared.weight = p2pi_admm_find_weight(m->problem, s->f->budgets, s->f->shared, s->search);
+    }
+}
+
 static const p2p_stage stages[] = { { .send = send, .receive = receive } };
-static const p2p_option options[] = { P2PI_END };
+static const p2p_option options[] = {
+    P2PI_POSITIVE("penalty", "auto", "first weight w of the local problems, in cost / x^2", admm, penalty), P2PI_END
+};
 
 P2PI_METHOD(admm, admm, f, "admm", "ADMM for nodes with their own variables, copies and budgets",
             "Bastianello, Carli, Schenato, Todescato, arXiv:1901.09252", options,
-            .traits = P2P_METHOD_EXACT | P2P_METHOD_LOCAL, .start = start, P2PI_STAGES(stages), .conclude = conclude);
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_LOCAL, .start = start, .initial = initial, P2PI_STAGES(stages),
+            .conclude = conclude);

@@ -10,7 +10,7 @@ typedef struct {
     struct {
         double source; /* 1 + index, if the sender holds the copy */
         double z, u;
-    } at[];
+    } at[]; /* the places of the copies, then u of the prices */
 } offer;
 
 size_t
@@ -23,7 +23,7 @@ p2pi_admm_edge_size(const p2p_local_vt *f)
 size_t
 p2pi_admm_offer_size(const p2p_local_vt *f)
 {
-    return (sizeof(offer) + 2 * f->width * sizeof((offer *)0)->at[0]) / sizeof(double);
+    return (sizeof(offer) + (2 * f->width + f->budgets) * sizeof((offer *)0)->at[0]) / sizeof(double);
 }
 
 static size_t
@@ -38,6 +38,20 @@ other_place(const p2pi_admm_edge *self, size_t entry)
     return self->rank < self->node ? self->f->width + entry : entry;
 }
 
+/* A warm start comes from the program, so its indices are checked. The copies of the other end hold until its offer. */
+static void
+keep_other_copies(p2pi_admm_edge *self)
+{
+    *self->status = (p2pi_admm_status){ .known = self->status->known != 0 };
+    for (size_t entry = 0; entry < self->f->width; entry++) {
+        p2pi_coupling *c = &self->copies->at[other_place(self, entry)];
+
+        self->copies->at[own_place(self, entry)].used = 0;
+        c->used = c->used && c->own >= 0 && c->own < (double)self->f->shared;
+        c->other = (double)entry;
+    }
+}
+
 p2p_status
 p2pi_admm_edge_init(p2pi_admm_edge *self, const p2p_local_vt *f, size_t rank, size_t node, double **next)
 {
@@ -45,6 +59,7 @@ p2pi_admm_edge_init(p2pi_admm_edge *self, const p2p_local_vt *f, size_t rank, si
     *next += sizeof *self->status / sizeof **next;
     self->prices = p2pi_couplings_take(next, f->budgets);
     self->copies = p2pi_couplings_take(next, 2 * f->width);
+    keep_other_copies(self);
     for (size_t k = 0; k < f->budgets; k++)
         p2pi_couplings_connect(self->prices, k, k, k);
     for (size_t i = 0; i < f->copy_count; i++) {
@@ -84,6 +99,8 @@ p2pi_admm_edge_offer(const p2pi_admm_edge *self, double *numbers)
         out->at[place].z = c->z;
         out->at[place].u = c->u;
     }
+    for (size_t k = 0; k < self->f->budgets; k++)
+        out->at[2 * self->f->width + k].u = self->prices->at[k].u;
 }
 
 /* ---- joining */
@@ -161,8 +178,10 @@ static void
 join_prices(p2pi_admm_edge *self, const offer *theirs, double weight, const double *own, const double *other)
 {
     for (size_t k = 0; k < self->f->budgets; k++) {
-        self->prices->at[k].z = (own[k] + other[k]) / 2;
-        self->prices->at[k].u = 0;
+        p2pi_coupling *c = &self->prices->at[k];
+
+        c->z = (own[k] + other[k]) / 2;
+        c->u = weight * c->u - (1 - weight) * theirs->at[2 * self->f->width + k].u;
     }
     self->prices->rho = mean_rho(weight, self->prices->rho, theirs->price_rho);
     p2pi_couplings_restart(self->prices);

@@ -30,10 +30,13 @@ typedef struct {
 size_t p2pi_admm_edge_size(const p2p_local_vt *f);
 size_t p2pi_admm_offer_size(const p2p_local_vt *f);
 
-/** Make an edge in the zeroed memory at *next, and advance *next. P2P_EINVAL: an entry has two copies of this node. */
+/**
+ * Make an edge in the memory at *next, and advance *next. The memory has zeros, or the finite numbers of a warm start.
+ * P2P_EINVAL: an entry has two copies of this node.
+ */
 p2p_status p2pi_admm_edge_init(p2pi_admm_edge *self, const p2p_local_vt *f, size_t rank, size_t node, double **next);
 
-/** The edge is no longer joined. Copies hold their state. Prices lose their multipliers when it is joined again. */
+/** The edge is no longer joined. It holds its state. */
 void p2pi_admm_edge_drop(p2pi_admm_edge *self);
 /** Write the offer of this end into zeros. */
 void p2pi_admm_edge_offer(const p2pi_admm_edge *self, double *offer);

@@ -21,7 +21,7 @@ p2pi_couplings_take(double **next, size_t count)
 
     *next += p2pi_couplings_size(count);
     self->count = (double)count;
-    self->rho = 1;
+    p2pi_couplings_restart(self);
     return self;
 }
 
@@ -52,17 +52,29 @@ p2pi_couplings_add(const p2pi_couplings *self, double *weights, double *sums)
         }
 }
 
+void
+p2pi_couplings_measure(const p2pi_couplings *self, p2pi_entry_size *sizes)
+{
+    for (const p2pi_coupling *c = self->at; c < self->at + places(self); c++)
+        if (c->used) {
+            p2pi_entry_size *size = &sizes[(size_t)c->own];
+
+            *size = (p2pi_entry_size){ fmax(size->z, fabs(c->z)), fmax(size->u, fabs(c->u)) };
+        }
+}
+
 double
-p2pi_couplings_residual(const p2pi_couplings *self, const double *own)
+p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const p2pi_entry_size *sizes)
 {
     double largest = 0;
 
     for (const p2pi_coupling *c = self->at; c < self->at + places(self); c++)
         if (c->used) {
             const double distance = fabs(own[(size_t)c->own] - c->z);
+            const p2pi_entry_size size = sizes[(size_t)c->own];
 
-            largest = fmax(largest, distance / fmax(1, fabs(c->z)));
-            largest = fmax(largest, self->rho * distance / fmax(1, fabs(c->u)));
+            if (distance > 0)
+                largest = fmax(largest, distance / fmin(size.z, size.u / self->rho));
         }
     return largest;
 }
@@ -76,6 +88,13 @@ remember(p2pi_couplings *self)
         c->z_before = c->z;
         c->u_before = c->u;
     }
+}
+
+void
+p2pi_couplings_begin(p2pi_couplings *self, double rho)
+{
+    if (!(self->rho > 0))
+        self->rho = rho;
 }
 
 void

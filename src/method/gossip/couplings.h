@@ -19,24 +19,33 @@ typedef struct {
 /** The couplings of two ends, in the same order at both. They share a penalty. */
 typedef struct {
     double count; /* of places */
-    double rho;
-    double age; /* updates since p2pi_couplings_restart */
+    double rho;   /* 0: not yet chosen */
+    double age;   /* updates since p2pi_couplings_restart */
     p2pi_coupling at[];
 } p2pi_couplings;
 
+/** The sizes of the values and of the multipliers of an entry. */
+typedef struct {
+    double z, u;
+} p2pi_entry_size;
+
 /** Number of doubles for `count` places. */
 size_t p2pi_couplings_size(size_t count);
-/** Make empty places with rho = 1 in the zeroed memory at *next, and advance *next. */
+/** Take the memory at *next, and advance *next. It has zeros, or z, u and rho of an earlier run. */
 p2pi_couplings *p2pi_couplings_take(double **next, size_t count);
 void p2pi_couplings_connect(p2pi_couplings *self, size_t place, size_t own, size_t other);
 int p2pi_couplings_are_empty(const p2pi_couplings *self);
 
 /** Add the terms of the augmented Lagrangian: weights[own] += rho, and sums[own] += rho z - u. */
 void p2pi_couplings_add(const p2pi_couplings *self, double *weights, double *sums);
-/** Returns the largest relative primal or dual residual of the entries of this end. */
-double p2pi_couplings_residual(const p2pi_couplings *self, const double *own);
+/** Raise sizes[own].z to |z|, and sizes[own].u to |u|. */
+void p2pi_couplings_measure(const p2pi_couplings *self, p2pi_entry_size *sizes);
+/** Returns the largest primal or dual residual of the entries of this end, relative to their sizes. */
+double p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const p2pi_entry_size *sizes);
 /** Update z and u from the entries of both ends, and rho if that is due. damping: 1 for the full step. */
 void p2pi_couplings_update(p2pi_couplings *self, const double *own, const double *other, double damping);
+/** Set rho, unless it is chosen. */
+void p2pi_couplings_begin(p2pi_couplings *self, double rho);
 /** Begin the changes of rho again. */
 void p2pi_couplings_restart(p2pi_couplings *self);
 

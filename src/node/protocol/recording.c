@@ -71,6 +71,8 @@ p2pi_recording_report(p2pi_machine *self)
         .round = self->node.round,
         .x = p2pi_recording_point(self),
         .personal = p2pi_engine_personal(self->engine),
+        .prices = p2pi_engine_conclusion(self->engine).prices,
+        .warm_start = p2pi_engine_conclusion(self->engine).warm_start,
         .vectors_sent = (uint64_t)llround(counts.vectors),
         .bits_sent = counts.bits - 8 * traffic.saved,
         .absences = p2pi_absences_list(absences_of(self), &self->node),

@@ -1,7 +1,9 @@
 /* The interface of a node with local variables. python/tests/test_local_swarms.py tests the solutions. */
 #include "runner.h"
 
+#include <math.h>
 #include <p2popt/unstable/all.h>
+#include <string.h>
 
 enum { DIM = 3 };
 static const double share[] = { 1 };
@@ -46,6 +48,72 @@ START_TEST(a_node_gives_its_own_variables)
 }
 END_TEST
 
+typedef struct {
+    double price, state[256];
+    size_t count;
+    uint32_t rounds;
+} outcome;
+
+static struct {
+    const outcome *from;
+    outcome to[3];
+} runs;
+
+static p2p_status
+problem_of(void *user, size_t rank, p2p_problem **out)
+{
+    p2p_local_vt f = table;
+
+    (void)user;
+    f.warm_start = runs.from != NULL ? runs.from[rank].state : NULL;
+    f.warm_start_count = runs.from != NULL ? runs.from[rank].count : 0;
+    return p2p_problem_local(out, &f, NULL);
+}
+
+static void
+keep(void *user, const p2p_report *r)
+{
+    outcome *to = &runs.to[r->rank];
+
+    (void)user;
+    *to = (outcome){ p2p_vec_get(r->prices, 0), .count = r->warm_start.dim, .rounds = r->round };
+    ck_assert_uint_le(to->count, sizeof to->state / sizeof *to->state);
+    memcpy(to->state, r->warm_start.data, to->count * sizeof *to->state);
+}
+
+static p2p_status
+run_three(const char *rounds, const outcome *from)
+{
+    p2p_node_config config = { .size = sizeof config, .on_report = keep };
+    p2p_status st;
+
+    ck_ok(p2p_swarm_new(&config.swarm));
+    ck_ok(p2p_swarm_set(config.swarm, "rounds", rounds));
+    for (size_t i = 0; i < 3; i++)
+        ck_ok(p2p_swarm_add(config.swarm, NULL, NULL));
+    runs.from = from;
+    st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL);
+    p2p_swarm_destroy(&config.swarm);
+    return st;
+}
+
+/* Each node wants 3 and gets 1. */
+START_TEST(a_report_has_the_prices_and_a_warm_start)
+{
+    outcome solved[3];
+
+    ck_ok(run_three("200", NULL));
+    ck_assert_double_eq_tol(runs.to[1].price, 2, 1e-5);
+    memcpy(solved, runs.to, sizeof solved);
+    ck_ok(run_three("2", NULL));
+    ck_assert_double_gt(fabs(runs.to[1].price - 2), 1e-2);
+    ck_ok(run_three("2", solved));
+    ck_assert_double_eq_tol(runs.to[1].price, 2, 1e-5);
+    solved[2].count--;
+    ck_fails(run_three("2", solved), P2P_EINVAL, "warm_start has");
+}
+END_TEST
+
 START_TEST(the_automatic_choice_is_admm_on_the_same_graph)
 {
     p2p_choice choice = { .size = sizeof choice, .nodes = 8 };
@@ -80,6 +148,7 @@ local_suite(void)
     TCase *tc = tcase_create("local");
 
     tcase_add_test(tc, a_node_gives_its_own_variables);
+    tcase_add_test(tc, a_report_has_the_prices_and_a_warm_start);
     tcase_add_test(tc, the_automatic_choice_is_admm_on_the_same_graph);
     tcase_add_test(tc, there_is_no_common_gradient);
     suite_add_tcase(suite, tc);

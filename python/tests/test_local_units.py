@@ -1,0 +1,180 @@
+"""The method admm with its defaults in other units, its prices and its warm starts. ALL_UNITS=1 runs all combinations."""
+
+import functools
+import os
+import warnings
+
+import numpy as np
+import pytest
+
+import p2popt
+from p2popt import LocalProblem, solve_local
+
+pytest.importorskip("scipy")
+import local_problems as problems
+from scipy.optimize import brentq
+
+TOLERANCE = 2  # p2p_end
+UNITS = (1, 1), (1e3, 1 / 3600), (1e6, 1), (1e6, 1 / 3600), (1e-6, 1e6)  # factors of x and of the cost
+SMALL = "generators", "slack_budget", "load_at_one_node", "rigid_load", "mixed"
+LARGE = "localisation", "power_flow", "platoon", "charging", "dispatch"
+
+
+@pytest.mark.parametrize("name", SMALL + LARGE)
+def test_the_units_change_neither_the_solution_nor_much_the_rounds(name):
+    problem, rounds = getattr(problems, name)(), []
+    for units in UNITS if name in SMALL or os.environ.get("ALL_UNITS") else UNITS[3:4]:
+        run = problems.run(problem, units=units, rounds=None)
+        print(name, units, run.last, f"{problem.error(run.x):.0e}")
+        assert run.ends == [TOLERANCE] * len(problem.parts) and problem.error(run.x) < 2e-5, run.log
+        rounds.append(run.last)
+    assert max(rounds) < 2 * min(rounds)
+
+
+@pytest.mark.parametrize("units", UNITS[3:])
+def test_an_infeasible_budget_is_found_in_other_units(units):
+    assert "cannot be met" in problems.run(problems.dispatch(1.001), units=units, rounds=None).log
+
+
+# ---- six generators with the cost a P^2 + b P for an hour, and P in MW
+
+A, B = np.array([0.00375, 0.0175, 0.0625, 0.00834, 0.025, 0.025]), np.array([2, 1.75, 1, 3.25, 3, 3])
+LO, HI = np.array([50, 20, 15, 10, 10, 12]), np.array([200, 80, 50, 35, 30, 40])
+LOADS = np.array([40, 60, 30, 70, 50, 33.4])
+
+
+def output(price):
+    return np.clip((price - B) / (2 * A), LO, HI)
+
+
+def marginal_cost(loads):
+    return brentq(lambda price: output(price).sum() - loads.sum(), 0, 99, xtol=1e-14)
+
+
+def generators(loads=LOADS, power=1, money=1, equalities=1):
+    def solve(i, w, t):
+        best = (w * t - money * B[i] / power) / (w + 2 * money * A[i] / power**2)
+        return np.clip(best, LO[i] * power, HI[i] * power)
+
+    parts = [functools.partial(solve, i) for i in range(6)]
+    return [LocalProblem(1, part, share=[load * power], equalities=equalities) for part, load in zip(parts, loads)]
+
+
+def error_of(results, loads=LOADS, power=1):
+    return abs(np.array([r.x[0] for r in results]) / power - output(marginal_cost(loads))).max()
+
+
+@pytest.mark.parametrize("power, money", UNITS)
+def test_the_price_is_the_marginal_cost(power, money):
+    results = solve_local(generators(power=power, money=money))
+    assert all(r.end == "tolerance" for r in results) and error_of(results, power=power) < 1e-3
+    assert np.allclose([r.prices[0] * power / money for r in results], -marginal_cost(LOADS), rtol=1e-5)
+
+
+def test_a_budget_that_is_not_used_up_has_the_price_0():
+    assert [r.prices[0] for r in solve_local(generators(equalities=0))] == [0] * 6
+
+
+def test_a_given_penalty_replaces_the_search():
+    weights = []
+
+    def solve(w, t):
+        weights.append(w[0])
+        return (5 + w * t) / (1 + w)
+
+    solve_local([LocalProblem(1, solve, share=[1])] * 3, method="admm:penalty=7", rounds=1, tolerance=0)
+    assert weights == pytest.approx([7] * 3)
+
+
+@pytest.mark.parametrize("penalty", [1e-6, 1e3])
+def test_a_wrong_penalty_gives_no_false_success(penalty):
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", p2popt.ToleranceWarning)
+        results = solve_local(generators(), method=f"admm:penalty={penalty}", rounds=1000, tolerance=1e-6)
+    assert results[0].end != "tolerance" or error_of(results) < 0.05
+
+
+def test_a_solver_may_refuse_the_weights_of_the_search():
+    def solve(w, t):
+        if not 1e-5 < w[0] < 1e5:
+            raise ValueError("ill-conditioned")
+        return (5 + w * t) / (1 + w)
+
+    assert solve_local([LocalProblem(1, solve, share=[1])] * 3)[0].x == pytest.approx(1, rel=1e-5)
+
+
+def follower(rank, wish, size=1.0):
+    """All nodes of a path must have the same x."""
+    copies = [(k, rank - 1, k) for k in range(np.size(size)) if rank > 0]
+    curvature = np.power(size, -2.0)
+
+    def solve(w, t):
+        return (curvature * wish * np.asarray(size) + w * t) / (curvature + w)
+
+    return LocalProblem(np.size(size), solve, shared=np.size(size), copies=copies)
+
+
+def test_a_node_whose_entries_and_multipliers_tend_to_0_ends():
+    results = solve_local([follower(rank, wish) for rank, wish in enumerate((-1, 1, 0))], topology="path")
+    assert results[0].end == "tolerance" and abs(results[2].x[0]) < 1e-6
+
+
+@pytest.mark.parametrize("ratio", [1e2, 1e6])
+def test_a_large_entry_does_not_hide_the_error_of_a_small_one(ratio):
+    size = np.array([ratio, 1])
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", p2popt.ToleranceWarning)
+        nodes = [follower(rank, wish, size) for rank, wish in enumerate((1, 2, 6))]
+        results = solve_local(nodes, topology="path", rounds=1000, tolerance=1e-6)
+    assert results[0].end != "tolerance" or np.allclose([r.x / size for r in results], 3, rtol=1e-3)
+
+
+@pytest.mark.parametrize("length, money", UNITS[3:])
+def test_gradient_steps_in_other_units(length, money):
+    def consumer(wish):
+        curvature = money / length**2
+        return LocalProblem(
+            1, grad=lambda x: curvature * (x - wish * length), smoothness=curvature, share=[4 * length]
+        )
+
+    results = solve_local([consumer(wish) for wish in (3, 5, 10)])
+    assert results[0].end == "tolerance" and np.allclose([r.x[0] / length for r in results], [1, 3, 8], rtol=1e-5)
+
+
+# ---- warm starts
+
+FEW = {"rounds": 3, "tolerance": 0}
+
+
+def test_a_warm_start_stays_at_the_solution_of_budgets_and_of_copies():
+    assert error_of(solve_local(generators(), start=solve_local(generators()), **FEW)) < 1e-3
+    assert error_of(solve_local(generators(), **FEW)) > 1
+    nodes = [follower(rank, np.array([wish, 1, -wish]), np.ones(3)) for rank, wish in enumerate((1, 2, 6))]
+    again = solve_local(nodes, topology="path", start=solve_local(nodes, topology="path"), **FEW)
+    assert np.allclose([r.x for r in again], [3, 1, -3], rtol=1e-5)
+
+
+def test_warm_starts_follow_a_changing_load_in_fewer_rounds():
+    results, warm, cold = solve_local(generators()), 0, 0
+    for hour in range(1, 7):
+        loads = LOADS * (1 + 0.01 * np.sin(hour + np.arange(6)))
+        results = solve_local(generators(loads), start=results)
+        assert results[0].end == "tolerance" and error_of(results, loads) < 1e-3
+        warm, cold = warm + results[0].rounds, cold + solve_local(generators(loads))[0].rounds
+    print("rounds", warm, cold)
+    assert warm < cold
+
+
+def test_only_some_nodes_have_a_warm_start():
+    earlier, nodes = solve_local(generators(1.1 * LOADS)), generators()
+    with p2popt.simulate(6) as sim:
+        results = sim.run(lambda swarm, rank: nodes[rank].run(swarm, start=earlier[rank] if rank < 3 else None))
+    assert results[0].end == "tolerance" and error_of(results) < 1e-3
+
+
+def test_a_warm_start_of_another_problem_is_refused():
+    earlier = solve_local(generators())
+    with pytest.raises(p2popt.InvalidArgument, match="the same sizes and the same graph"):
+        solve_local(generators(), topology="complete", start=earlier)
+    with pytest.raises(p2popt.InvalidArgument, match="start has 5 results"):
+        solve_local(generators(), start=earlier[1:])
