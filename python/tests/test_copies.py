@@ -95,7 +95,8 @@ def test_a_comparison_can_be_copied(clone):
 
 
 def test_the_results_of_nodes_can_be_copied(clone):
-    for result in p2popt.LocalResult(np.ones(1), "rounds", 1, 0, 2, 3), p2popt.Report(*range(9), (1,)):
+    verdict = p2popt.solve(X, Y, "ridge", rounds=1).verdict
+    for result in p2popt.LocalResult(np.ones(1), "rounds", 1, 0, 2, 3, verdict), p2popt.Report(*range(9), (1,)):
         assert repr(clone(result)) == repr(result)
 
 

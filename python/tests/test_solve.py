@@ -25,7 +25,7 @@ def ridge(x):
 
 def test_a_result_prints_its_bits_with_a_unit():
     result = p2popt.solve(X, Y, problem=RIDGE, nodes=3, method="gd", rounds=20)
-    assert repr(result).endswith(f"{result.bits / 1000:.3g} kbit>")
+    assert repr(result).endswith(f"{result.bits / 1000:.3g} kbit, unchecked>")
 
 
 @pytest.mark.parametrize(
