@@ -79,6 +79,9 @@ for program in p2popt p2popt-lab; do
     done
 done
 
+hides_internal_options() { p2popt node --help >node.help && ! grep -e '-fd' -e kill-after -e report-health node.help; }
+check "node --help shows no internal option" hides_internal_options
+
 help_of() { COLUMNS=300 p2popt "$1" --help 2>/dev/null || COLUMNS=300 p2popt-lab "$1" --help; }
 has_default() { help_of "$1" | tr -s ' \n' ' ' | grep -o -e "--$2 [A-Zy][^]]*]" | tail -n 1 | grep -F "[$3]"; }
 has_true_defaults() {

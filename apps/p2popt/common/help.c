@@ -99,11 +99,13 @@ begins_group(const command *self, size_t i)
 {
     const command_option *row = command_row(self, i);
 
+    if (!command_row_is_group(row))
+        return 0;
     for (size_t earlier = 0; earlier < i; earlier++)
         if (command_row_is_group(command_row(self, earlier)) &&
             strcmp(command_row(self, earlier)->help, row->help) == 0)
             return 0;
-    return command_row_is_group(row);
+    return 1;
 }
 
 static int
