@@ -41,7 +41,9 @@ typedef enum {
     P2P_MAP_SIGN,          /* z = sign(z), with sign(0) = 0 */
     P2P_MAP_VOTE,          /* z = sign(z); z_i = 0 becomes -1 if bit i % 32 of bits[i / 32] is set, else 1 */
     P2P_MAP_DITHERED_SIGN, /* z = 1 if z + a (2 x - 1) >= 0, else -1 */
-    P2P_MAP_SHIFT          /* z = z + a if z >= 0, else z - b */
+    P2P_MAP_SHIFT,         /* z = z + a if z >= 0, else z - b */
+    P2P_MAP_PRODUCT,       /* z = z x */
+    P2P_MAP_QUOTIENT       /* z = z / x */
 } p2p_formula;
 
 /** The operands that a formula names. The others are ignored. */

@@ -461,7 +461,8 @@ typedef struct {
 /**
  * Get received vector number i, in ascending order of node. The vector of this node is included, except in a gather at
  * a root that only serves (p2p_node_serve). Returns 0 if there is no vector i. Only for P2P_GOSSIP and P2P_GATHER.
- * With references, v is the message, not the reference. v is valid until the next call with a collective.
+ * With references, v is the message, not the reference. v is valid until the next call with a collective. If another
+ * collective has sent in this stage instead, only `stored` has data.
  */
 P2P_API int p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out);
 /**
@@ -476,6 +477,10 @@ P2P_API void p2p_rescale(p2p_context *m, p2p_collective *c, double factor);
 
 /** d_i = sum over edges of d_ij. */
 P2P_API p2p_view p2p_duals_sum(const p2p_context *m, const p2p_duals *duals);
+/** d_ij for the neighbour j = node; no data: it is no neighbour. After a change of d_ij, call p2p_duals_add_up. */
+P2P_API p2p_vec p2p_duals_edge(p2p_context *m, p2p_duals *duals, uint32_t node);
+/** Compute d_i again from the vectors of the edges. Both ends of an edge must have made opposite changes. */
+P2P_API void p2p_duals_add_up(p2p_context *m, p2p_duals *duals);
 /** d_ij = a d_ij + b e_ij on every edge, with e_ij from others. others may be NULL. */
 P2P_API void p2p_duals_blend(p2p_context *m, p2p_duals *duals, double a, const p2p_duals *others, double b);
 /**

@@ -23,8 +23,8 @@ p2pi_holds_duals(const p2pi_comm *comm)
     return 0;
 }
 
-static void
-add_up(p2pi_comm *comm, const p2pi_state *duals)
+void
+p2pi_duals_add_up(p2pi_comm *comm, const p2pi_state *duals)
 {
     const size_t degree = comm->group.degree;
 
@@ -54,7 +54,7 @@ p2pi_hold_release(p2pi_comm *comm, size_t neighbour)
     for (const p2pi_state *s = comm->states.first; s != NULL; s = s->next)
         if (p2pi_is_held(comm, s)) {
             p2p_vec_zero(p2pi_state_at(s, neighbour));
-            add_up(comm, s);
+            p2pi_duals_add_up(comm, s);
         }
 }
 
@@ -102,7 +102,7 @@ p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)
                              p2p_view_of(p2pi_state_at(duals, degree)));
             member[j].hold.version = unknown == 1 ? GUESS : SHARED_GUESS;
         }
-    add_up(comm, duals);
+    p2pi_duals_add_up(comm, duals);
 }
 
 /* ---- an edge is restored */
@@ -146,5 +146,5 @@ p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, cons
         return;
     memcpy(d.data, offer, p2pi_bytes_of(d));
     negate(duals, d);
-    add_up(comm, duals);
+    p2pi_duals_add_up(comm, duals);
 }

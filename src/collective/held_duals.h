@@ -17,6 +17,9 @@
 int p2pi_is_held(const p2pi_comm *comm, const p2pi_state *s);
 int p2pi_holds_duals(const p2pi_comm *comm);
 
+/** Compute the sum of the dual vectors from those of the edges. */
+void p2pi_duals_add_up(p2pi_comm *comm, const p2pi_state *duals);
+
 /** The edge has failed in this round. */
 void p2pi_hold_begin(p2pi_comm *comm, size_t neighbour);
 /** Set the dual vectors of a failed edge to 0. */

@@ -92,6 +92,33 @@ p2p_duals_sum(const p2p_context *m, const p2p_duals *duals)
     return p2p_view_of(p2pi_state_at(state, state->count - 1));
 }
 
+static int
+has_edges(p2pi_part *self)
+{
+    if (self->comm.compact == NULL && !self->comm.screening.gossip)
+        return 1;
+    self->mistake = "edges have no dual vectors with P2P_SUM_ONLY or a robust aggregator";
+    return 0;
+}
+
+p2p_vec
+p2p_duals_edge(p2p_context *m, p2p_duals *duals, uint32_t node)
+{
+    const p2pi_group *g = &p2pi_part_of(m)->comm.group;
+
+    for (size_t j = 0; j < g->degree && has_edges(p2pi_part_of(m)); j++)
+        if (g->member[j].node == node)
+            return p2pi_state_at((const p2pi_state *)duals, j);
+    return (p2p_vec){ NULL, 0, m->x.type };
+}
+
+void
+p2p_duals_add_up(p2p_context *m, p2p_duals *duals)
+{
+    if (has_edges(p2pi_part_of(m)))
+        p2pi_duals_add_up(&p2pi_part_of(m)->comm, (const p2pi_state *)duals);
+}
+
 void
 p2p_duals_blend(p2p_context *m, p2p_duals *duals, double a, const p2p_duals *others, double b)
 {

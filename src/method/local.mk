@@ -107,7 +107,11 @@ libcore_la_SOURCES += \
 
 # Games: variational inequalities.
 libcore_la_SOURCES += \
+	%D%/games/block_weights.c %D%/games/block_weights.h \
 	%D%/games/cold_vi.c \
+	%D%/games/step_trials.c %D%/games/step_trials.h \
+	%D%/games/measured_vi.c %D%/games/measured_vi.h \
+	%D%/games/notes.c %D%/games/notes.h \
 	%D%/games/extragradient.c \
 	%D%/games/extragradient_gossip.c \
 	%D%/games/inner_game.c %D%/games/inner_game.h \

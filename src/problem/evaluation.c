@@ -53,7 +53,7 @@ p2p_problem_value(p2p_problem *self, p2p_view x, const size_t *idx, size_t count
     if ((st = p2pi_call_shape(self, "x", x.dim, x.type)) != P2P_OK ||
         (st = p2pi_call_samples(self, idx, count)) != P2P_OK)
         return st;
-    if (self->vt != NULL)
+    if (self->vt != NULL && self->vt->value != NULL)
         *value =
             self->weight * self->vt->value(self, p2pi_call_entries(x, self->x), idx, idx ? count : self->samples);
     else if (self->user.value != NULL)
@@ -131,6 +131,33 @@ p2p_problem_prox(p2p_problem *self, double step, p2p_vec x)
         return P2PI_CALL_USER(self, prox, step, x);
     p2pi_domain_apply(&self->domain, step, x);
     return P2P_OK;
+}
+
+static size_t
+count_blocks(const p2p_problem *self)
+{
+    const p2pi_domain *d = &self->domain;
+
+    if (self->vt == NULL && self->user.prox != NULL)
+        return 1;
+    for (size_t i = 0; i < d->count; i++)
+        if (p2pi_prox_is_regulariser(&d->parts[i].prox))
+            return 1;
+    if (d->count == 1 && !p2pi_prox_is_separable(&d->parts->prox))
+        return 1;
+    return self->layer_count > 1 ? self->layer_count : self->dim;
+}
+
+size_t
+p2p_problem_blocks(const p2p_problem *self, size_t *ends)
+{
+    const size_t count = count_blocks(self);
+
+    for (size_t i = 1; ends != NULL && i < count; i++)
+        ends[i - 1] = self->layer_count > 1 ? self->layers[i].offset : i;
+    if (ends != NULL)
+        ends[count - 1] = self->dim;
+    return count;
 }
 
 p2p_status

@@ -96,6 +96,12 @@ p2pi_prox_is_free(const p2pi_prox *self)
 }
 
 int
+p2pi_prox_is_regulariser(const p2pi_prox *self)
+{
+    return self->kind == L1;
+}
+
+int
 p2pi_prox_allows_bounds(const p2pi_prox *self)
 {
     return self->kind == NONE || self->kind == L1;

@@ -35,6 +35,8 @@ LOOP(signs, z[i] = (real)((z[i] > 0) - (z[i] < 0)))
 LOOP(majority, const real coin = o.bits[i / 32] >> i % 32 & 1 ? -1 : 1;
      const real sign = (real)((z[i] > 0) - (z[i] < 0)); z[i] = sign != 0 ? sign : coin)
 LOOP(shift_by_sign, z[i] += z[i] >= 0 ? a : -b)
+LOOP(products, z[i] *= x[i])
+LOOP(quotients, z[i] /= x[i])
 LOOP(dithered_signs, z[i] = z[i] + a * (2 * x[i] - 1) >= 0 ? 1 : -1)
 
 static int
@@ -71,6 +73,10 @@ p2p_map(p2p_formula formula, p2p_vec z, p2p_operands o)
         CALL(dithered_signs);
     else if (formula == P2P_MAP_SHIFT)
         CALL(shift_by_sign);
+    else if (formula == P2P_MAP_PRODUCT && fits(z, o.x))
+        CALL(products);
+    else if (formula == P2P_MAP_QUOTIENT && fits(z, o.x))
+        CALL(quotients);
     else
         p2p_vec_fill(z, NAN);
 }

@@ -266,7 +266,7 @@ END_TEST
 
 START_TEST(formulas_have_their_values_and_need_their_operands)
 {
-    static const double expected[] = { 0.5, 6.25, 2.5, 0.375, 1.5, 0.5, 0, -1, -1, 1, -2.25 };
+    static const double expected[] = { 0.5, 6.25, 2.5, 0.375, 1.5, 0.5, 0, -1, -1, 1, -2.25, -6, -2.0 / 3 };
     const p2p_formula formula = (p2p_formula)(_i / 2);
     const p2p_dtype type = _i % 2 ? P2P_F32 : P2P_F64;
     const p2p_vec x = vec(xs, type, 33), w = vec(ys, type, 33), z = vec(zs, type, 33);
@@ -276,7 +276,7 @@ START_TEST(formulas_have_their_values_and_need_their_operands)
     p2p_vec_fill(w, 4);
     p2p_vec_fill(z, -2);
     p2p_map(formula, z, (p2p_operands){ 0.5, 0.25, 8, 1, p2p_view_of(x), p2p_view_of(w), w, bits });
-    ck_assert_double_eq(p2p_vec_get(p2p_view_of(z), 32), expected[formula]);
+    ck_assert_double_eq_tol(p2p_vec_get(p2p_view_of(z), 32), expected[formula], 1e-7);
     ck_assert_double_eq(p2p_vec_get(p2p_view_of(w), 0), formula == P2P_MAP_MOMENTS ? 7.75 : 4);
     p2p_map(formula, z, (p2p_operands){ .x = { xs, 32, type } });
     ck_assert_int_eq(!isnan(p2p_vec_get(p2p_view_of(z), 0)),
@@ -298,7 +298,7 @@ vector_suite(void)
     tcase_add_loop_test(tc, every_entry_is_read, 0, 14);
     tcase_add_loop_test(tc, norms_of_extreme_vectors_do_not_overflow, 0, 4);
     tcase_add_loop_test(tc, the_first_nonfinite_entry_is_found, 0, 8);
-    tcase_add_loop_test(tc, formulas_have_their_values_and_need_their_operands, 0, 2 * (P2P_MAP_SHIFT + 1));
+    tcase_add_loop_test(tc, formulas_have_their_values_and_need_their_operands, 0, 2 * (P2P_MAP_QUOTIENT + 1));
     tcase_add_test(tc, types_convert);
     tcase_add_test(tc, operands_that_do_not_match_give_nan);
     suite_add_tcase(suite, tc);
