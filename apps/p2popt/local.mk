@@ -62,6 +62,7 @@ p2popt_SOURCES = \
 	%D%/run/last_model.c %D%/run/last_model.h \
 	%D%/run/local_run.h \
 	%D%/run/local_swarm.c %D%/run/local_swarm.h \
+	%D%/run/game_output.c %D%/run/game_output.h \
 	%D%/run/model_output.c %D%/run/model_output.h \
 	%D%/run/planned_kill.c %D%/run/planned_kill.h \
 	%D%/run/progress_line.c %D%/run/progress_line.h \

@@ -159,6 +159,8 @@ void
 p2pi_scan_interpret(const p2pi_scan *scan, size_t features, p2pi_interpretation *out)
 {
     *out = (p2pi_interpretation){ .guesses = scan->guesses, .names_are_cells = scan->table.grid.names_are_cells };
+    for (size_t i = 1; p2pi_scan_is_table(scan) && i < scan->table.roles.count; i++)
+        out->label_place += scan->table.roles.used[i] < scan->table.roles.used[0];
     write_summary(out->summary, scan, features);
     report_categories(&out->guesses, scan);
     report_cells(&out->guesses, &scan->table);

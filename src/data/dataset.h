@@ -40,7 +40,8 @@ struct p2p_data {
     double *auxiliary[P2PI_AUXILIARIES]; /* a number for each row; NULL: the set has none */
     size_t total;                        /* rows of all nodes; 0: not known */
     size_t first;                        /* rows of the nodes with a lower rank */
-    int own;                             /* each node has its own file */
+    int is_in_order;   /* the rows are consecutive rows of the file from `first` on, which all train */
+    int own;           /* each node has its own file */
     int is_substitute; /* the rows stand for a file on another machine, whose classes are not known */
     p2pi_classes classes;
     p2p_schema schema;

@@ -17,6 +17,7 @@ typedef struct {
     char summary[P2PI_NOTICE_MAX];
     p2pi_guesses guesses;
     int names_are_cells; /* as in p2pi_grid */
+    size_t label_place;  /* columns of features before the label */
 } p2pi_interpretation;
 
 /** Add a notice. If the list is full, its last notice says so. */

@@ -538,6 +538,9 @@ p2pi_partition_place(const p2pi_partition *self, size_t node, p2p_data *shard)
     shard->schema.site_names = self->by_site ? shard->whole->site_names : NULL;
     shard->total = node < self->nodes ? self->cut[self->nodes] : shard->rows.rows;
     shard->first = self->cut[node];
+    shard->is_in_order = self->cut[self->nodes + 1] == self->cut[self->nodes];
+    for (size_t j = self->cut[node]; j < self->cut[node + 1]; j++)
+        shard->is_in_order &= self->order[j] == j;
     return P2P_OK;
 }
 

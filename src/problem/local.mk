@@ -13,6 +13,7 @@ libcore_la_SOURCES += \
 	%D%/local_evidence.c %D%/local_evidence.h \
 	%D%/local_problem.c \
 	%D%/matfac.c \
+	%D%/matrix_games.c \
 	%D%/minibatch.c \
 	%D%/mlp.c \
 	%D%/predictor.c %D%/predictor.h \

@@ -48,7 +48,7 @@ p2pi_problem_spec(const char *text, p2p_spec *out)
 
     if (st == P2P_OK)
         out->traits = (members[i]->auxiliaries >> P2PI_TIMES & 1 ? P2P_SPEC_STRATIFIED : 0) |
-                      (members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_AVERAGES : 0) |
+                      (members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_VALUES : 0) |
                       (strstr(out->s, "intercept=0") != NULL ? P2P_SPEC_NO_INTERCEPT : 0);
     return st;
 }
@@ -370,6 +370,18 @@ const char *
 p2p_problem_notice(const p2p_problem *self)
 {
     return self->notice != NULL ? self->notice : "";
+}
+
+const char *
+p2p_problem_entry_name(const p2p_problem *self, size_t k)
+{
+    return self->entry_names != NULL && k < self->dim ? self->entry_names[k] : NULL;
+}
+
+int
+p2p_problem_is_matrix(const p2p_problem *self)
+{
+    return self->data != NULL && (self->vt->traits & P2PI_PROBLEM_VALUES) && (self->flags & P2P_PROBLEM_GAME);
 }
 
 void

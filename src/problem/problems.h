@@ -42,7 +42,7 @@ typedef struct {
     /** Parameters are parsed, data is set: check both, set layers (p2pi_problem_layer), fill the own part. */
     p2p_status (*open)(p2p_problem *self);
     /** f_i over the m samples idx (NULL: all m), its gradient; regularisers once. g is overwritten. */
-    double (*value)(p2p_problem *self, const double *x, const size_t *idx, size_t m);
+    double (*value)(p2p_problem *self, const double *x, const size_t *idx, size_t m); /* NULL-able for a game */
     void (*grad)(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g);
     void (*hvp)(p2p_problem *self, const double *x, const double *v, double *h); /* NULL-able */
     /** h is zeroed, dim x dim. NULL: column by column of hvp. */
@@ -68,7 +68,8 @@ struct p2p_problem {
     p2pi_arena *arena; /* holds everything pointed at, but the data */
     void *state;
     const char *spec;
-    const char *notice; /* p2p_problem_notice; NULL: none */
+    const char *notice;       /* p2p_problem_notice; NULL: none */
+    const char **entry_names; /* p2p_problem_entry_name; NULL: none */
     p2p_layer *layers;
     size_t layer_count, layer_capacity, dim, samples;
     unsigned flags;

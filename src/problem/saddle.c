@@ -20,7 +20,7 @@
 
 typedef struct {
     double mu, smoothness, spread;
-    int64_t dim, rows, cols, atmost;
+    int64_t dim, rows, atmost;
     p2p_text set;
 } saddle_param;
 
@@ -250,18 +250,6 @@ bilinear_game_open(p2p_problem *self)
     return p2pi_problem_set(self, s->param.set.s);
 }
 
-static p2p_status
-matrix_game_open(p2p_problem *self)
-{
-    saddle *s = self->state;
-    p2p_status st;
-
-    if ((st = make_layers(self, (size_t)s->param.rows, (size_t)s->param.cols, "u", "v")) != P2P_OK ||
-        (st = p2pi_problem_draw(self, 2, s->m * s->k, -1, 1, &s->B)) != P2P_OK)
-        return st;
-    return p2pi_problem_set(self, "simplex|simplex");
-}
-
 /* u is x, v the multipliers of A x = b: B = A', q = -b. */
 static p2p_status
 lagrangian_open(p2p_problem *self)
@@ -314,13 +302,6 @@ static const p2p_option quadratic_game_options[] = { MU("lower bound of the entr
 static const p2p_option bilinear_game_options[] = { DIM("entries of u and v together, an even number"),
                                                     SET,
                                                     { .key = NULL } };
-static const p2p_option matrix_game_options[] = {
-    { "rows", P2P_OPT_INT, "10", "1", "1e9", "number of moves of the minimising player",
-      offsetof(saddle_param, rows) },
-    { "cols", P2P_OPT_INT, "10", "1", "1e9", "number of moves of the maximising player",
-      offsetof(saddle_param, cols) },
-    { .key = NULL }
-};
 static const p2p_option lagrangian_options[] = {
     MU("lower bound of the entries of D"),
     LARGE("upper bound of the entries of D"),
@@ -344,9 +325,6 @@ MEMBER(quadratic_game, "quadratic-game", "strongly monotone game: quadratic in u
        "Facchinei, Pang, Finite-dimensional variational inequalities, 2003");
 MEMBER(bilinear_game, "bilinear-game", "u'B v - p'u + q'v, drawn for each node: plain gradient steps diverge",
        "Mescheder, Geiger, Nowozin, ICML 2018, arXiv:1801.04406");
-MEMBER(matrix_game, "matrix-game",
-       "u'A v on simplices: two players with mixed strategies, payoffs drawn for each node",
-       "von Neumann, Math. Annalen 100, 1928");
 MEMBER(lagrangian, "lagrangian",
        "minimise x'D x / 2 - p'x subject to A x = b: x and the multipliers, drawn for each node",
        "Arrow, Hurwicz, Uzawa, Studies in linear and non-linear programming, 1958");

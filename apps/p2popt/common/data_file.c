@@ -72,7 +72,7 @@ data_file_advise(const p2p_data *data, const char *path, const char *problem)
     const int needs_intercept = (traits & P2P_SPEC_NO_INTERCEPT) && !labels_are_centred(data);
 
     progress_clear();
-    if (p2p_data_unequal(data)[0] != '\0' && !(traits & P2P_SPEC_AVERAGES))
+    if (p2p_data_unequal(data)[0] != '\0' && !(traits & P2P_SPEC_VALUES))
         fprintf(stderr, "p2popt: %s: %s%s\n", path, p2p_data_unequal(data),
                 needs_intercept ? ". With scale, the problem needs intercept=yes: the mean of the labels is not 0"
                                 : "");
@@ -83,16 +83,28 @@ data_file_advise(const p2p_data *data, const char *path, const char *problem)
                 problem);
 }
 
+/* A matrix has no labels, and its problem describes it. */
+static void
+report_matrix(const p2p_data *data)
+{
+    for (size_t i = 0; p2p_data_guess(data, i) != NULL; i++)
+        if (strncmp(p2p_data_guess(data, i), P2P_LABEL_GUESS, strlen(P2P_LABEL_GUESS)) != 0)
+            terminal_line(stderr, "%s: notice: %s", command_program, p2p_data_guess(data, i));
+}
+
 p2p_status
-data_file_read(p2p_data **out, const char *path, const char *rule)
+data_file_read(p2p_data **out, const char *path, const char *rule, const char *problem)
 {
     static int reported;
     const p2p_status st = p2p_data_read(out, path, &(p2p_shard){ sizeof(p2p_shard), 1, P2P_ALL_RANKS, rule });
 
-    if (st == P2P_OK && !reported) {
-        reported = 1;
+    if (st != P2P_OK || reported)
+        return st;
+    reported = 1;
+    if (p2p_spec_traits("problem", problem) & P2P_SPEC_VALUES)
+        report_matrix(*out);
+    else
         data_file_report(*out, path);
-    }
     return st;
 }
 
@@ -110,7 +122,8 @@ data_file_prepare(p2p_swarm *swarm, size_t *nodes)
         st = p2p_swarm_set(swarm, "data", copy.s);
     if (st != P2P_OK || *nodes > 0 || !(p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_BY_COLUMN))
         return st;
-    if ((st = data_file_read(&data, p2p_swarm_get(swarm, "data"), p2p_swarm_get(swarm, "shard"))) == P2P_OK)
+    if ((st = data_file_read(&data, p2p_swarm_get(swarm, "data"), p2p_swarm_get(swarm, "shard"),
+                             p2p_swarm_get(swarm, "problem"))) == P2P_OK)
         *nodes = p2p_data_sites(data);
     p2p_data_destroy(&data);
     return st;

@@ -5,7 +5,7 @@
 #include <p2popt/unstable/all.h>
 
 /** Read all rows, for p2p_data_split with this rule. The first call reports the interpretation of a table. */
-p2p_status data_file_read(p2p_data **out, const char *path, const char *rule);
+p2p_status data_file_read(p2p_data **out, const char *path, const char *rule, const char *problem);
 
 /** Print the summary and the guesses of a table to standard error. Installed samples need no report. */
 void data_file_report(const p2p_data *data, const char *path);

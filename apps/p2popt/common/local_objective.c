@@ -1,10 +1,54 @@
 #include "common/local_objective.h"
 
+#include "common/command.h"
 #include "common/data_file.h"
 #include "common/progress.h"
+#include "common/terminal.h"
+#include "dense.h"
 
 #include <math.h>
 #include <stdlib.h>
+
+/* sum = the derivative of the sum of the operators. Returns 0 after an error. */
+static int
+add_derivatives(const p2p_objective *self, double *sum, double *part, const double *x)
+{
+    const size_t dim = p2p_objective_dim(self);
+    size_t count;
+    p2p_problem *const *parts = p2p_objective_problems(self, &count);
+
+    for (size_t i = 0; i < count; i++) {
+        if (p2p_problem_hessian(parts[i], (p2p_view){ x, dim, P2P_F64 }, part) != P2P_OK)
+            return 0;
+        p2p_vec_axpy((p2p_vec){ sum, dim * dim, P2P_F64 }, 1, (p2p_view){ part, dim * dim, P2P_F64 });
+    }
+    return 1;
+}
+
+/* An affine game is monotone if M + M' is positive semidefinite. The margin allows for rounded entries. */
+static void
+warn_unless_monotone(const p2p_objective *self)
+{
+    enum { DIM_MAX = 2000 };
+    const size_t dim = p2p_objective_dim(self);
+    double *sum = dim <= DIM_MAX ? calloc(2 * dim * dim + dim, sizeof *sum) : NULL, *symmetric, *values;
+
+    if (sum == NULL)
+        return;
+    symmetric = sum + dim * dim;
+    values = symmetric + dim * dim;
+    if (add_derivatives(self, sum, symmetric, values)) {
+        for (size_t k = 0; k < dim * dim; k++)
+            symmetric[k] = sum[k] + sum[k % dim * dim + k / dim];
+        if (p2pi_dense_eigenvalues(dim, symmetric, values, NULL) &&
+            values[0] < -1e-6 * p2p_vec_norm2((p2p_view){ sum, dim * dim, P2P_F64 }))
+            terminal_line(stderr,
+                          "%s: warning: the game is not monotone, because M + M' has a negative eigenvalue, so "
+                          "the methods may not converge; check the signs of M",
+                          command_program);
+    }
+    free(sum);
+}
 
 p2p_status
 local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, const unsigned char *is_byzantine)
@@ -17,7 +61,7 @@ local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, c
     *out = NULL;
     if (*path == '\0' && (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_NEEDS_DATA))
         return p2p_fail(P2P_EINVAL, "--shard %s: needs --data", rule);
-    if (*path != '\0' && (st = data_file_read(&whole, path, rule)) != P2P_OK)
+    if (*path != '\0' && (st = data_file_read(&whole, path, rule, problem)) != P2P_OK)
         return st;
     st = p2p_objective_new(out, problem, whole, rule, nodes, strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));
     p2p_data_destroy(&whole);
@@ -27,6 +71,8 @@ local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes, c
         data_file_report_classes(p2p_objective_shard(*out, 0), path, local_objective_first(*out));
         data_file_advise(p2p_objective_shard(*out, 0), path, problem);
     }
+    if (p2p_problem_is_matrix(local_objective_first(*out)))
+        warn_unless_monotone(*out);
     for (size_t rank = 0; rank < nodes; rank++)
         if (is_byzantine[rank])
             p2p_objective_exclude(*out, rank);

@@ -1,6 +1,7 @@
 #include "run/model_output.h"
 
 #include "run/coefficient_table.h"
+#include "run/game_output.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -91,8 +92,10 @@ model_output_print(const model_output *self, FILE *out)
 {
     p2p_model *model = NULL;
 
-    if (self->problem != NULL && !(p2p_problem_flags(self->problem) & P2P_PROBLEM_NETWORK) &&
-        make_model(&model, self) == P2P_OK)
+    if (self->problem != NULL && p2p_problem_is_matrix(self->problem))
+        game_output_print(self->problem, self->x, self->training.value, out);
+    else if (self->problem != NULL && !(p2p_problem_flags(self->problem) & P2P_PROBLEM_NETWORK) &&
+             make_model(&model, self) == P2P_OK)
         coefficient_table_print(model, out);
     p2p_model_destroy(&model);
 }

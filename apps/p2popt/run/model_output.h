@@ -23,7 +23,7 @@ const char *model_file(const char *path);
 p2p_status model_output_write(const model_output *self, const char *path);
 /** Write FOLDER/model.json, and the table of coefficients if the model has one. */
 p2p_status model_output_write_in(const model_output *self, const char *folder);
-/** Print the table of coefficients if the model has one. */
+/** Print the table of coefficients if the model has one, or the solution of a game from a file. */
 void model_output_print(const model_output *self, FILE *out);
 
 #endif

@@ -161,7 +161,7 @@ open_parts(solution *s, const solve_request *r)
 {
     p2p_status st;
 
-    if (r->data != NULL && (st = data_file_read(&s->whole, r->data, r->shard)) != P2P_OK)
+    if (r->data != NULL && (st = data_file_read(&s->whole, r->data, r->shard, r->problem)) != P2P_OK)
         return st;
     s->count = r->nodes;
     if (s->count == 0)

@@ -49,6 +49,8 @@ P2P_API const char *p2p_data_summary(const p2p_data *self);
 
 /** Notice i, from 0, about a guess of the reader that can be wrong, or about missing values. NULL after the last. */
 P2P_API const char *p2p_data_guess(const p2p_data *self, size_t i);
+/** The beginning of the notice about the column of the labels. It does not concern a problem with P2P_SPEC_VALUES. */
+#define P2P_LABEL_GUESS "the labels are read from column"
 
 /** Which features of a dense table differ in size by a factor of 1000 or more, and what to do; "" if none do. */
 P2P_API const char *p2p_data_unequal(const p2p_data *self);

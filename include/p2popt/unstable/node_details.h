@@ -41,6 +41,10 @@ P2P_API const char *p2p_neighbour_state_name(p2p_neighbour_state state);
 
 /** One line on how a classifier reads the labels, such as its positive class. "": it takes them as they are. */
 P2P_API const char *p2p_problem_notice(const p2p_problem *self);
+/** Returns 1 for a game whose matrix comes from a data set. */
+P2P_API int p2p_problem_is_matrix(const p2p_problem *self);
+/** Returns the name that the header of such a matrix gives to entry k of x, or NULL. */
+P2P_API const char *p2p_problem_entry_name(const p2p_problem *self, size_t k);
 
 #ifdef __cplusplus
 }

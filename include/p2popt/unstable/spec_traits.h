@@ -23,7 +23,7 @@ enum {
     P2P_SPEC_DRAWS = 1 << 10,        /* shard: the option seed changes the shards */
     P2P_SPEC_HOLDS_OUT = 1 << 11,    /* shard: some rows are for validation */
     P2P_SPEC_STRATIFIED = 1 << 12,   /* problem: each node is a stratum, so the model depends on the shards */
-    P2P_SPEC_AVERAGES = 1 << 13,     /* problem: its rows are values to average, and no samples */
+    P2P_SPEC_VALUES = 1 << 13,       /* problem: its rows are a matrix of values, and no samples with labels */
     P2P_SPEC_NO_INTERCEPT = 1 << 14, /* problem: an option switches the intercept off */
     P2P_SPEC_PROCESSES = 1 << 15,    /* transport: each node is a process */
     P2P_SPEC_PORTS = 1 << 16,        /* transport: each node listens on a port */

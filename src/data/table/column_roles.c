@@ -4,6 +4,7 @@
 #include "base/token.h"
 #include "data/table/cells.h"
 
+#include <p2popt/unstable/data_details.h>
 #include <p2popt/unstable/suggestion.h>
 #include <stdio.h>
 #include <string.h>
@@ -292,7 +293,7 @@ choose_label(role_finder *self)
             (guess_label(self) == 0 || self->start <= 1))
             leave_out(self, 0);
         self->label = guess_label(self);
-        p2pi_guess(self->grid->guesses, "the labels are read from column %s; label=COLUMN selects another one",
+        p2pi_guess(self->grid->guesses, P2P_LABEL_GUESS " %s; label=COLUMN selects another one",
                    p2pi_column_title(self->grid, self->label).s);
     } else if (self->label == P2PI_NO_COLUMN)
         self->label = in_use(self, label_is(self, "last") ? count_in_use(self) - 1 : 0);

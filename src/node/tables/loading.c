@@ -9,6 +9,7 @@
 #include "problem/problems.h"
 
 #include <math.h>
+#include <p2popt/unstable/data_details.h>
 #include <p2popt/unstable/validation.h>
 #include <stdio.h>
 
@@ -196,6 +197,7 @@ static void
 report_table(const p2pi_tables *self)
 {
     const p2p_data *data = self->loaded.data;
+    const int has_labels = !(self->node->values->problem.traits & P2P_SPEC_VALUES);
     p2pi_interpretation read;
 
     if (self->scan != NULL)
@@ -204,9 +206,11 @@ report_table(const p2pi_tables *self)
         read = data->whole->read;
     else
         return;
-    p2pi_node_log(self->node, 2, "%s: %s", self->node->values->data.s, read.summary);
+    if (has_labels)
+        p2pi_node_log(self->node, 2, "%s: %s", self->node->values->data.s, read.summary);
     for (size_t i = 0; i < read.guesses.count; i++)
-        p2pi_node_log(self->node, 2, "%s", read.guesses.text[i]);
+        if (has_labels || strncmp(read.guesses.text[i], P2P_LABEL_GUESS, strlen(P2P_LABEL_GUESS)) != 0)
+            p2pi_node_log(self->node, 2, "%s", read.guesses.text[i]);
 }
 
 void

@@ -1,0 +1,11 @@
+/* The solution of a game from a file, in the terminal. */
+#ifndef GAME_OUTPUT_H
+#define GAME_OUTPUT_H
+
+#include <p2popt/problem.h>
+#include <stdio.h>
+
+/** Print the strategies or the variables of each player. value: of a zero-sum game, or NaN. */
+void game_output_print(const p2p_problem *problem, const double *x, double value, FILE *out);
+
+#endif
