@@ -71,6 +71,7 @@ class SwarmRun:
         if report.end and not self.is_byzantine[report.rank]:
             self.parameters = text(report.parameters)
             self.absences = ffi.new("p2p_absence[]", [report.absences[i] for i in range(report.absence_count)])
+            self.unconfirmed = ffi.new("uint32_t[]", [report.unconfirmed[i] for i in range(report.unconfirmed_count)])
 
     def _add_row(self, _user: Any, figures: Any) -> None:
         self.rows.append({field: getattr(figures, member) for field, member in self.FIELDS.items()})

@@ -119,7 +119,7 @@ class Report:
     """The health of a node. It is about one second old at most, and exact after the end of the run."""
 
     round: int  #: complete rounds
-    bytes_out: int  #: bytes sent to all neighbours, with headers
+    bytes_out: int  #: bytes sent to all neighbours, with framing and encryption
     bytes_in: int  #: bytes received
     bits_sent: int  #: payload bits, counted once for all receivers
     seconds: float  #: since the start of the node

@@ -11,6 +11,7 @@ from numpy.testing import assert_allclose
 import p2popt
 
 LOCAL = ["diloco", "sparseloco:up=topk:k=50%", "streaming-diloco", "noloco"]
+WITH_HEADERS = 1 + 78 / 1448  # of TCP/IP
 
 
 def descend(swarm, rank):
@@ -35,7 +36,7 @@ def test_slow_links_do_not_change_the_result(topology):
 
 
 def test_the_clock_counts_bytes_latency_and_computing():
-    assert seconds_of("diloco", bandwidth="640kbit") == pytest.approx(20, rel=0.02)
+    assert seconds_of("diloco", bandwidth="640kbit") == pytest.approx(20 * WITH_HEADERS, rel=0.02)
     assert seconds_of("diloco", compute=30) == pytest.approx(600)
     assert 2 < seconds_of("diloco", latency="100ms") < 3
 
@@ -56,7 +57,7 @@ def test_a_wrong_quantity_is_refused(name, value):
 def test_a_fragment_travels_during_the_local_steps():
     links = dict(bandwidth="200kbit", compute=1)
     assert seconds_of("streaming-diloco", **links) == pytest.approx(20, rel=0.02)
-    assert seconds_of("streaming-diloco:overlap=0", **links) == pytest.approx(36, rel=0.02)
+    assert seconds_of("streaming-diloco:overlap=0", **links) == pytest.approx(20 + 16 * WITH_HEADERS, rel=0.02)
 
 
 def test_runs_repeat_with_means_pauses_and_nodes_that_leave():

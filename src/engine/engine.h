@@ -31,6 +31,7 @@ typedef struct {
     int gossips;        /* the method uses the mixing matrix */
     int repeats;     /* every node computes the common model: after a change, all follow one (p2pi_engine_follow) */
     int ring;        /* the nodes add their messages around a ring */
+    int needs_edges; /* the result depends on each edge: with roots, directions, copies or an error floor */
     int centre;      /* this node is the centre of a star, and the other nodes depend on it */
     int common;      /* all nodes have the same model */
     int uniform;     /* all neighbours get every vector */

@@ -44,6 +44,7 @@ libcore_la_SOURCES += \
 	%D%/core/quorum.c %D%/core/quorum.h \
 	%D%/core/zstd_payload.h \
 	%D%/membership/absences.c %D%/membership/absences.h \
+	%D%/membership/broken_edges.c %D%/membership/broken_edges.h \
 	%D%/membership/deadline.c %D%/membership/deadline.h \
 	%D%/membership/failure_detector.c %D%/membership/failure_detector.h \
 	%D%/membership/fingerprint.c %D%/membership/fingerprint.h \
@@ -71,6 +72,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/requests.c %D%/protocol/requests.h \
 	%D%/protocol/returning.c %D%/protocol/returning.h \
 	%D%/protocol/rounds.c %D%/protocol/rounds.h \
+	%D%/protocol/sitting_out.c %D%/protocol/sitting_out.h \
 	%D%/protocol/start_model.c %D%/protocol/start_model.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
 	%D%/protocol/summaries.c %D%/protocol/summaries.h \

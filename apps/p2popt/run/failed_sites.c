@@ -73,14 +73,21 @@ failed_sites_see(failed_sites *self, size_t rank, uint32_t round)
 }
 
 void
+failed_sites_notice(failed_sites *self, size_t rank)
+{
+    if (rank < self->nodes)
+        self->noticed[rank] = 1;
+}
+
+void
 failed_sites_take(failed_sites *self, const p2p_report *report)
 {
     memset(self->of, 0, self->nodes * sizeof *self->of);
     for (size_t i = 0; i < report->absence_count; i++)
         failed_sites_add(self, report->absences[i]);
+    memset(self->noticed, 0, self->nodes);
     for (size_t i = 0; i < report->unconfirmed_count; i++)
-        if (report->unconfirmed[i] < self->nodes)
-            self->noticed[report->unconfirmed[i]] = 1;
+        failed_sites_notice(self, report->unconfirmed[i]);
 }
 
 size_t

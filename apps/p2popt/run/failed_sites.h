@@ -36,7 +36,9 @@ void failed_sites_merge(failed_sites *self, p2p_absence absence);
 /** Note that a node has reported a round. A killed node can be back before the news of its failure has spread. */
 void failed_sites_see(failed_sites *self, size_t rank, uint32_t round);
 
-/** Take the absences of a report of one node in place of the earlier ones, and add its unconfirmed notices. */
+/** A report names this node as unconfirmed. */
+void failed_sites_notice(failed_sites *self, size_t rank);
+/** Take the absent and the unconfirmed nodes of a report of one node in place of the earlier ones. */
 void failed_sites_take(failed_sites *self, const p2p_report *report);
 
 /** The absence of a node, or NULL. self may be NULL. */

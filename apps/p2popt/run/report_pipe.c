@@ -41,7 +41,7 @@ typedef struct {
     size_t length;
 } piece;
 
-enum { PIECES = 5 };
+enum { PIECES = 6 };
 
 /* A head, the pieces, and zeros up to the next boundary. */
 static int
@@ -72,13 +72,14 @@ report_pipe_report(int fd, const p2p_report *report)
     p2p_report told = *report;
     piece fixed = { &told, sizeof told }, absences = { told.absences, told.absence_count * sizeof *told.absences },
           shares = { told.shares, told.share_count * sizeof *told.shares }, iterate;
+    const piece unconfirmed = { told.unconfirmed, told.unconfirmed_count * sizeof *told.unconfirmed };
 
     if (told.x.data == NULL) /* stopped before the first round */
         told.x.dim = 0;
     iterate = (piece){ told.x.data, told.x.dim * p2p_dtype_size(told.x.type) };
 
     return write_record(fd, RECORD_REPORT, 0,
-                        (piece[PIECES]){ fixed, shares, absences, iterate,
+                        (piece[PIECES]){ fixed, shares, absences, iterate, unconfirmed,
                                          text_piece(report->parameters ? report->parameters : "") });
 }
 
@@ -127,13 +128,18 @@ handle_report(const unsigned char *bytes, size_t length, const report_handlers *
     if (report.x.dim > length / p2p_dtype_size(report.x.type))
         return 0;
     iterate = report.x.dim * p2p_dtype_size(report.x.type);
-    if (memchr(bytes + iterate, '\0', length - iterate) == NULL)
-        return 0;
     report.x.data = iterate > 0 ? bytes : NULL;
+    length -= iterate;
+    bytes += iterate;
+    if (report.unconfirmed_count > length / sizeof *report.unconfirmed)
+        return 0;
+    report.unconfirmed = (const void *)bytes;
+    length -= report.unconfirmed_count * sizeof *report.unconfirmed;
+    bytes += report.unconfirmed_count * sizeof *report.unconfirmed;
+    if (memchr(bytes, '\0', length) == NULL)
+        return 0;
     report.personal.data = NULL;
-    report.unconfirmed = NULL; /* the parent gets the absences of all nodes */
-    report.unconfirmed_count = 0;
-    report.parameters = (const char *)bytes + iterate;
+    report.parameters = (const char *)bytes;
     handlers->report(handlers->user, &report);
     return 1;
 }

@@ -129,6 +129,9 @@ on_report(void *user, const p2p_report *report)
     for (size_t i = 0; i < report->absence_count && !run->is_byzantine[report->rank]; i++)
         if (!run->is_byzantine[report->absences[i].rank])
             failed_sites_merge(&run->failed, report->absences[i]);
+    for (size_t i = 0; i < report->unconfirmed_count && report->end != P2P_END_NONE; i++)
+        if (!run->is_byzantine[report->rank] && !run->is_byzantine[report->unconfirmed[i]])
+            failed_sites_notice(&run->failed, report->unconfirmed[i]);
     failed_sites_see(&run->failed, report->rank, report->round);
     if (report->end == P2P_END_FAILED && !run->is_byzantine[report->rank])
         keep_model(run, report->x, report->round);

@@ -2,6 +2,7 @@
 
 #include "common/known_optimum.h"
 #include "common/local_objective.h"
+#include "common/option_names.h"
 #include "run/model_output.h"
 #include "run/run_results.h"
 #include "run/slow_run.h"
@@ -276,9 +277,22 @@ keep_failed_curve(local_run *run)
         perror(path);
 }
 
-void
-run_conclude(local_run *run, p2p_status st, double seconds)
+/* The library fails if one node was cut off. As with processes, the result of the other nodes counts if it names that node. */
+static p2p_status
+excuse_absent_nodes(const local_run *run, p2p_status st)
 {
+    const size_t finished = p2p_monitor_result(run->monitor, NULL, NULL), absent = count_absent(run);
+
+    if (st != P2P_ETIMEDOUT || absent == 0 || finished <= absent || finished + absent != run->nodes)
+        return st;
+    fprintf(stderr, "p2popt run: warning: %s\n", with_options(p2p_last_error()).s);
+    return P2P_OK;
+}
+
+void
+run_conclude(local_run *run, p2p_status status, double seconds)
+{
+    p2p_status st = excuse_absent_nodes(run, status);
     p2p_end end;
     const int solved = p2p_monitor_result(run->monitor, NULL, &end) > 0 && st == P2P_OK;
     double *x = calloc(p2p_objective_dim(run->objective), sizeof *x);

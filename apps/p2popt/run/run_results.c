@@ -200,6 +200,7 @@ run_print_json(const run_outcome *o)
     json_object_set_new(object, "weights", site_weights_json(o->weights));
     json_object_set_new(object, "nodes_lost", json_integer((json_int_t)o->lost));
     json_object_set_new(object, "failed_sites", failed_sites_json(o->failed));
+    json_object_set_new(object, "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
     site_shares_add_json(&o->shares, object);
     site_work_add_list(o->work, o->nodes, object);
     site_waits_add_list(o->waits, o->nodes, object);

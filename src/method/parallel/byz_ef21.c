@@ -90,7 +90,7 @@ descend(void *instance, p2p_context *m)
         return st;
     p2p_vec_axpy(self->y, -1, p2p_view_of(next));
     p2p_vec_sub(self->v, p2p_view_of(next), p2p_view_of(m->x));
-    if (p2pi_step_guard_watch(&self->guard, m, p2p_view_of(self->y), corrected) ||
+    if (p2pi_step_guard_watch(&self->guard, m, p2p_view_of(self->y), corrected) || corrected ||
         p2p_vec_dot(p2p_view_of(self->y), p2p_view_of(self->v)) > 0 || m->round % RESTART == RESTART - 1)
         p2p_vec_zero(self->v);
     p2p_vec_copy(m->x, p2p_view_of(next));

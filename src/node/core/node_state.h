@@ -57,6 +57,7 @@ typedef struct {
     unsigned char leaving;  /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
     unsigned char was_up;   /* since both ends have started */
     unsigned char finished; /* its bye was final. 0: it may return to this run */
+    unsigned char sits_out; /* according to its last notice (protocol/sitting_out.h) */
     char why[P2PI_WHY];     /* reason why the edge is down */
 } p2pi_edge_state;
 

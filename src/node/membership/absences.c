@@ -49,22 +49,35 @@ p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uin
             add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, (uint32_t)node->graph.reached, 0 });
 }
 
-int
-p2pi_absences_lacks(const p2pi_absences *self, uint32_t rank)
+static const p2p_absence *
+find(const p2pi_absences *self, uint32_t rank)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->list[i].rank == rank)
-            return self->list[i].until == P2P_STILL_ABSENT;
-    return 0;
+            return &self->list[i];
+    return NULL;
+}
+
+int
+p2pi_absences_has(const p2pi_absences *self, uint32_t rank)
+{
+    return find(self, rank) != NULL;
+}
+
+int
+p2pi_absences_lacks(const p2pi_absences *self, uint32_t rank)
+{
+    const p2p_absence *absence = find(self, rank);
+
+    return absence != NULL && absence->until == P2P_STILL_ABSENT;
 }
 
 uint32_t
 p2pi_absences_since(const p2pi_absences *self, const p2pi_node_state *node, uint32_t rank)
 {
-    for (size_t i = 0; i < self->count; i++)
-        if (self->list[i].rank == rank)
-            return self->list[i].from;
-    return node->round;
+    const p2p_absence *absence = find(self, rank);
+
+    return absence != NULL ? absence->from : node->round;
 }
 
 size_t

@@ -31,6 +31,7 @@ struct p2pi_link_state {
     double refresh_at; /* 0: not yet set */
     p2pi_link_state_quorum claims;
     p2pi_absences absences;
+    p2pi_broken_edges broken;
 };
 
 p2pi_link_state *
@@ -52,12 +53,19 @@ p2pi_link_state_free(p2pi_link_state *self)
     free(self->edges);
     free(self->claims.items);
     free(self->absences.list);
+    free(self->broken.list);
 }
 
 p2pi_absences *
 p2pi_link_state_absences(p2pi_link_state *self)
 {
     return &self->absences;
+}
+
+const p2pi_broken_edges *
+p2pi_link_state_broken(const p2pi_link_state *self)
+{
+    return &self->broken;
 }
 
 static edge_record *
@@ -82,8 +90,8 @@ exists(const p2p_topology *topology, uint32_t low, uint32_t high)
     return 0;
 }
 
-static int
-is_up(const p2pi_link_state *self, uint32_t a, uint32_t b)
+int
+p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b)
 {
     const edge_record *edge = find(self, a, b);
 
@@ -119,7 +127,7 @@ search(const p2pi_link_state *self, uint32_t *reached, uint32_t *queue)
         const p2p_neighbourhood near = p2p_topology_at(self->node->layout->topology, queue[k]);
 
         for (size_t i = 0; i < near.degree; i++)
-            if (!reached[near.peers[i]] && is_up(self, queue[k], near.peers[i])) {
+            if (!reached[near.peers[i]] && p2pi_link_state_is_up(self, queue[k], near.peers[i])) {
                 reached[near.peers[i]] = REACHED;
                 queue[count++] = near.peers[i];
             }
@@ -133,11 +141,11 @@ is_within_two_edges(const p2pi_link_state *self, uint32_t rank)
 {
     const p2p_neighbourhood near = p2p_topology_at(self->node->layout->topology, rank);
     const uint32_t own = self->node->rank;
-    int found = is_up(self, own, rank);
+    int found = p2pi_link_state_is_up(self, own, rank);
 
     for (size_t i = 0; i < near.degree && !found; i++)
-        found = p2pi_neighbour_of(self->node, near.peers[i]) != P2PI_NOBODY && is_up(self, own, near.peers[i]) &&
-                is_up(self, near.peers[i], rank);
+        found = p2pi_neighbour_of(self->node, near.peers[i]) != P2PI_NOBODY &&
+                p2pi_link_state_is_up(self, own, near.peers[i]) && p2pi_link_state_is_up(self, near.peers[i], rank);
     return found;
 }
 
@@ -236,8 +244,10 @@ update_graph(p2pi_link_state *self)
     self->graph->reached = reached;
     self->graph->changed_at = node->now;
     self->graph->diameter = self->graph->down > 0 ? (uint32_t)n - 1 : (uint32_t)node->layout->figures.diameter;
-    if (marks != NULL)
+    if (marks != NULL) {
         p2pi_absences_update(&self->absences, node, marks);
+        p2pi_broken_edges_update(&self->broken, marks);
+    }
     if (reached != self->logged && marks != NULL && !self->absences.joining)
         log_reach(self, marks);
     free(marks);
@@ -258,9 +268,23 @@ record_of(p2pi_link_state *self, uint32_t a, uint32_t b)
 static void
 flood(p2pi_link_state *self, const edge_record *r, size_t except)
 {
+    const p2pi_node_state *node = self->node;
     uint8_t bytes[P2PI_CONTROL_MAX];
+    const size_t len = p2pi_edge_write(bytes, &r->last);
 
-    p2pi_outbox_flood(self->outbox, except, P2PI_LINK_STATE, bytes, p2pi_edge_write(bytes, &r->last));
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (i != except && (p2pi_takes_part(node, i) || node->edges[i].sits_out))
+            p2pi_outbox_control(self->outbox, i, P2PI_LINK_STATE, node->round, bytes, len);
+}
+
+/* Returns 1 if this node would learn that an end of the edge has failed. With f > 0, it may learn only a part of that. */
+static int
+can_judge(const p2pi_link_state *self, const p2pi_edge *edge)
+{
+    const p2pi_node_state *node = self->node;
+
+    return !self->absences.joining && (p2pi_doubted(node) == 0 || node->layout->figures.diameter == 1 ||
+                                       edge->low == node->rank || edge->high == node->rank);
 }
 
 /* A node whose edge is up again has restarted, so it can fail later. */
@@ -275,6 +299,8 @@ forget_leavers(p2pi_link_state *self, const p2pi_edge *restored)
 static void
 forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int left, size_t from)
 {
+    const int changes = r->last.up != up;
+
     if (up)
         forget_leavers(self, &r->last);
     self->graph->down += (size_t)r->last.up - (size_t)up;
@@ -282,6 +308,8 @@ forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int lef
     r->last.up = up;
     r->last.left = up ? 0 : left;
     r->round = self->node->round;
+    if (changes && can_judge(self, &r->last))
+        p2pi_broken_edges_note(&self->broken, &r->last, r->round);
     p2pi_link_state_quorum_settle(&self->claims, &r->last);
     if (self->node->tolerated == 0 || ++r->updates <= RATE)
         flood(self, r, from);

@@ -7,6 +7,7 @@
 
 #include "node/core/outbox.h"
 #include "node/membership/absences.h"
+#include "node/membership/broken_edges.h"
 
 typedef struct p2pi_link_state p2pi_link_state;
 
@@ -14,8 +15,11 @@ typedef struct p2pi_link_state p2pi_link_state;
 p2pi_link_state *p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_connectivity *graph);
 void p2pi_link_state_free(p2pi_link_state *self);
 
-/** The record of unreachable nodes, which the component keeps up to date. */
+/** The records of unreachable nodes and of broken edges, which the component keeps up to date. */
 p2pi_absences *p2pi_link_state_absences(p2pi_link_state *self);
+const p2pi_broken_edges *p2pi_link_state_broken(const p2pi_link_state *self);
+/** Returns 0 if the last update of the edge between these ranks has reported its failure. */
+int p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b);
 
 /** Report that the edge to a neighbour is up or down. */
 void p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up);

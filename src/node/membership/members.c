@@ -26,6 +26,7 @@ struct p2pi_members {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     size_t live;
+    int sits_out;
     double paused_at; /* NaN: the node does not pause */
     double pause;     /* its length in seconds */
     p2pi_edge_state *edges;
@@ -79,6 +80,7 @@ p2pi_members_set(p2pi_members *self, size_t i, p2pi_standing standing)
     self->of[i].overdue = 0;
     if (standing == P2PI_LIVE) {
         self->edges[i].was_up = 1;
+        self->edges[i].sits_out = 0;
         self->of[i].margin = MARGIN;
         self->paused_at = NAN;
     }
@@ -100,7 +102,8 @@ p2pi_members_explain_failure(p2pi_members *self, size_t i, const char *why)
 static void
 send_dropped(p2pi_members *self, size_t i)
 {
-    p2pi_outbox_notice(self->outbox, i, P2PI_DROPPED, self->node->round, self->edges[i].why);
+    p2pi_outbox_notice(self->outbox, i, P2PI_DROPPED, self->sits_out ? P2PI_NEVER : self->node->round,
+                       self->edges[i].why);
 }
 
 int
@@ -113,14 +116,17 @@ p2pi_members_drop(p2pi_members *self, size_t i, int notify, const char *why)
 
     p2pi_members_explain_failure(self, i, why);
     self->edges[i].restore = P2PI_NEVER;
-    if (!p2pi_takes_part(node, i))
+    if (!p2pi_takes_part(node, i)) {
+        if (notify && self->sits_out)
+            send_dropped(self, i); /* the neighbour may have a restore round */
         return 0;
+    }
     p2pi_members_set(self, i, departed ? P2PI_DEPARTED : P2PI_ABSENT);
     if (cancelled)
         p2pi_node_log(node, 2, "the link to node %u has not come up in round %u", node->near.peers[i], node->round);
     else
-        p2pi_node_log(node, p2pi_has_left(node, i) ? 2 : 1, "node %u is %s from round %u: %s", node->near.peers[i],
-                      departed ? "gone" : "absent", node->round, self->edges[i].why);
+        p2pi_node_log(node, p2pi_has_left(node, i) || self->sits_out ? 2 : 1, "node %u is %s from round %u: %s",
+                      node->near.peers[i], departed ? "gone" : "absent", node->round, self->edges[i].why);
     self->of[i].missed |= !cancelled;
     if (notify)
         send_dropped(self, i);
@@ -153,9 +159,21 @@ p2pi_members_greeted(p2pi_members *self, size_t i, int restarted)
 /* ---- choosing the restore round */
 
 void
+p2pi_members_sit_out(p2pi_members *self, int sits_out)
+{
+    self->sits_out = sits_out;
+}
+
+int
+p2pi_members_sits_out(const p2pi_members *self)
+{
+    return self->sits_out;
+}
+
+void
 p2pi_members_invite(p2pi_members *self, size_t i)
 {
-    if (self->edges[i].standing == P2PI_ABSENT && self->edges[i].restore == P2PI_NEVER)
+    if (!self->sits_out && self->edges[i].standing == P2PI_ABSENT && self->edges[i].restore == P2PI_NEVER)
         send_dropped(self, i);
 }
 
@@ -272,9 +290,12 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
         return;
     edge->attempt = notice->attempt;
     edge->restore = P2PI_NEVER;
+    edge->sits_out = h->round == P2PI_NEVER;
+    if (edge->sits_out || (self->sits_out && h->kind == P2PI_DROPPED))
+        return;
     if (leads(self, i))
         make_offer(self, i, h->round, self->of[i].named, begun);
-    else if (h->kind == P2PI_OFFER && h->round >= self->node->round + (begun != 0)) {
+    else if (!self->sits_out && h->kind == P2PI_OFFER && h->round >= self->node->round + (begun != 0)) {
         edge->restore = h->round;
         self->paused_at = NAN;
     } else
@@ -339,7 +360,7 @@ p2pi_members_all_left(const p2pi_members *self)
 int
 p2pi_members_paused(const p2pi_members *self)
 {
-    return !isnan(self->paused_at);
+    return !isnan(self->paused_at) || self->sits_out;
 }
 
 double
@@ -365,7 +386,7 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
     char failed[P2PI_WHY_ALL] = "";
     int can_rejoin = 0;
 
-    if (node->now - self->paused_at <= self->pause)
+    if (self->sits_out || node->now - self->paused_at <= self->pause)
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++) {
         can_rejoin |= may_return(self, i) && !(ignored != NULL && ignored[node->near.peers[i]]);

@@ -4,7 +4,7 @@
  * An edge can fail at any time. It is restored in three steps. A DROPPED message reports the round of its sender. The
  * end with the lower rank then offers a round that both have yet to reach. At the start of that round, both ends send
  * their state. All these messages carry the number of the attempt, so that a delayed or repeated message does not end
- * an edge that was restored since.
+ * an edge that was restored since. A node that sits out reports the round P2PI_NEVER, and thus gets no offer.
  */
 #ifndef P2PI_MEMBERS_H
 #define P2PI_MEMBERS_H
@@ -33,6 +33,10 @@ void p2pi_members_restore(p2pi_members *self, size_t i);
 int p2pi_members_drop(p2pi_members *self, size_t i, int notify, const char *why);
 /** The neighbour repeats the handshake, so attempts are counted from 0. restarted: it has a new session. */
 void p2pi_members_greeted(p2pi_members *self, size_t i, int restarted);
+
+/** Begin or end to sit out. Meanwhile the node pauses without a limit, and restores no edge. */
+void p2pi_members_sit_out(p2pi_members *self, int sits_out);
+int p2pi_members_sits_out(const p2pi_members *self);
 
 /** Send a DROPPED message if the edge is down and has no restore round. */
 void p2pi_members_invite(p2pi_members *self, size_t i);

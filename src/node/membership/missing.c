@@ -11,6 +11,7 @@ struct p2pi_missing {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     const p2pi_absences *absences;
+    const p2pi_broken_edges *broken;
     missing_record *records; /* by rank; NULL until the first notice or absence */
     uint32_t *queue;         /* ranks in the order of their notices */
     uint32_t *unconfirmed;   /* for reports */
@@ -19,9 +20,10 @@ struct p2pi_missing {
 };
 
 p2pi_missing *
-p2pi_missing_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_absences *absences)
+p2pi_missing_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_absences *absences,
+                 const p2pi_broken_edges *broken)
 {
-    return P2PI_COMPONENT(p2pi_missing, node, .outbox = outbox, .absences = absences);
+    return P2PI_COMPONENT(p2pi_missing, node, .outbox = outbox, .absences = absences, .broken = broken);
 }
 
 /* Returns 0 without memory. */
@@ -76,13 +78,27 @@ send_queue(p2pi_missing *self, size_t i)
         self->of[i]++;
 }
 
+/* A node that wakes up loses its edges one after the other, and may complete two rounds meanwhile. */
+static void
+enqueue_other_ends(p2pi_missing *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t k = 0; k < self->broken->count; k++) {
+        const p2pi_broken_edge *edge = &self->broken->list[k];
+
+        if ((edge->low == node->rank || edge->high == node->rank) && node->round > edge->round + 2)
+            enqueue(self, edge->low + edge->high - node->rank);
+    }
+}
+
 void
 p2pi_missing_review(p2pi_missing *self)
 {
     const p2pi_node_state *node = self->node;
 
-    if (node->tolerated == 0 || node->phase != P2PI_RUNNING || self->absences->count + self->count == 0 ||
-        !allocate(self))
+    if (node->tolerated == 0 || node->phase != P2PI_RUNNING ||
+        self->absences->count + self->broken->count + self->count == 0 || !allocate(self))
         return;
     for (size_t k = 0; k < self->absences->count; k++) {
         const p2p_absence *a = &self->absences->list[k];
@@ -93,6 +109,7 @@ p2pi_missing_review(p2pi_missing *self)
         r->recorded = 1;
         r->absent = a->until == P2P_STILL_ABSENT;
     }
+    enqueue_other_ends(self);
     if (node->graph.reached == 1)
         withdraw_own_notices(self);
     for (size_t i = 0; i < node->near.degree; i++)
@@ -121,11 +138,14 @@ p2pi_missing_take(p2pi_missing *self, const p2pi_node_message *message)
 }
 
 const uint32_t *
-p2pi_missing_unconfirmed(p2pi_missing *self, size_t *count)
+p2pi_missing_unconfirmed(p2pi_missing *self, int with_ends, size_t *count)
 {
     *count = 0;
-    for (uint32_t rank = 0; self->count > 0 && rank < p2p_swarm_size(self->node->swarm); rank++)
-        if (self->records[rank].received && !self->records[rank].recorded)
+    if (self->count + (with_ends ? self->broken->count : 0) == 0 || !allocate(self))
+        return NULL;
+    for (uint32_t rank = 0; rank < p2p_swarm_size(self->node->swarm); rank++)
+        if ((self->records[rank].received || (with_ends && p2pi_broken_edges_touch(self->broken, rank))) &&
+            !p2pi_absences_has(self->absences, rank))
             self->unconfirmed[(*count)++] = rank;
     return self->unconfirmed;
 }

@@ -130,7 +130,7 @@ p2pi_changes_alone(p2pi_machine *self)
         p2pi_ending_finish(self, p2pi_ending_requested(self));
         return 1;
     }
-    if (is_last_program(self))
+    if (is_last_program(self) && !p2pi_members_sits_out(self->members))
         return 0;
     p2pi_changes_release(self);
     p2pi_ending_ok(self, p2pi_members_pause(self->members, p2pi_holding_seconds(self), ignored,

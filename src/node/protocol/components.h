@@ -15,6 +15,7 @@
  *     engine_setup.c      makes the engine
  *     rounds.c            does the tasks of the engine
  *     summaries.c         sums over all sites for statistics
+ *     sitting_out.c       one end of a broken edge pauses, if the method needs that edge
  *     returning.c         restores edges, and makes the models equal again
  *     changes.c           drops edges, and updates the weight of the nodes in reach
  *     ending.c            ends the run
@@ -178,11 +179,16 @@ struct p2pi_machine {
         uint32_t sender;
         double at;
     } failed;
-    p2pi_work_clock work;  /* rounds.c */
-    p2pi_absences checked; /* rounds.c: the absences during the last optimality check */
-    int edges_changed;     /* changes.c, returning.c: an edge has changed since the models were made equal */
-    uint32_t drifting;     /* returning.c: consecutive rounds in which the models may have differed */
-    struct {               /* recording.c */
+    p2pi_work_clock work;   /* rounds.c */
+    p2pi_absences checked;  /* rounds.c: the absences during the last optimality check */
+    int edges_changed;      /* changes.c, returning.c: an edge has changed since the models were made equal */
+    uint32_t drifting;      /* returning.c: consecutive rounds in which the models may have differed */
+    struct {                /* sitting_out.c */
+        unsigned was_alone; /* since it has last had all its edges */
+        unsigned doublings; /* vain returns since then */
+        size_t missing;     /* the neighbour for which it waits */
+    } sitting_out;
+    struct { /* recording.c */
         uint32_t round;
         p2pi_traffic traffic;
     } resumed;

@@ -13,6 +13,7 @@
 
 #include <math.h>
 #include <p2popt/unstable/units.h>
+#include <stdio.h>
 
 /* Seconds of silence after which the run no longer waits for a site. */
 static double
@@ -167,15 +168,18 @@ static void
 wait_for(p2pi_machine *self, size_t i)
 {
     const p2pi_node_state *node = &self->node;
+    char link[64] = "";
 
+    if (!node->edges[i].leaving)
+        snprintf(link, sizeof link, ", or the link from node %u to it is broken", node->rank);
     if (p2pi_ending_requested(self) != P2P_END_NONE)
         p2pi_ending_finish(self, p2pi_ending_requested(self));
     else if (is_overdue(self, i) || (p2pi_has_left(node, i) && node->edges[i].finished))
         p2pi_ending_ok(self,
                        p2p_fail(P2P_ETIMEDOUT,
-                                "node %u: the masked run ends after round %u, because node %u has not returned: "
+                                "node %u: the masked run ends after round %u, because node %u has not returned%s: "
                                 "%s; return-timeout sets the time to wait",
-                                node->rank, node->round, node->near.peers[i], node->edges[i].why));
+                                node->rank, node->round, node->near.peers[i], link, node->edges[i].why));
 }
 
 static void

@@ -1,6 +1,7 @@
 #include "node/protocol/recording.h"
 
 #include "base/fail.h"
+#include "base/text.h"
 #include "node/protocol/node_verdict.h"
 #include "node/protocol/requests.h"
 
@@ -42,6 +43,29 @@ absences_of(p2pi_machine *self)
         p2pi_absences_lacking(&self->checked) == left_out)
         return &self->checked;
     return p2pi_link_state_absences(self->link_state);
+}
+
+/* Returns 1 if a broken edge can have changed the result. Without gradients, nothing repairs an average. */
+static int
+depends_on_edges(const p2pi_machine *self)
+{
+    return self->end.reason != P2P_END_TOLERANCE &&
+           (p2pi_engine_traits_of(self->engine)->needs_edges || self->node.tolerated > 0 ||
+            (p2p_problem_flags(self->loaded->problem) & P2P_PROBLEM_ZERO));
+}
+
+/* A program may read only the log. */
+static void
+log_broken_edges(const p2pi_machine *self)
+{
+    const p2pi_broken_edges *broken = p2pi_link_state_broken(self->link_state);
+    char links[P2PI_WHY_ALL] = "";
+
+    for (size_t k = 0; k < broken->count; k++)
+        p2pi_text_append(links, sizeof links, "%snode %u to node %u in round %u", k > 0 ? ", " : "",
+                         broken->list[k].low, broken->list[k].high, broken->list[k].round);
+    if (broken->count > 0)
+        p2pi_node_log(&self->node, 1, "broken links may have changed the result: %s", links);
 }
 
 /* In other rounds, one step of the machine has the gradients and the messages, so the clock cannot separate them. */
@@ -97,7 +121,9 @@ p2pi_recording_report(p2pi_machine *self)
     };
     const int working = p2pi_processor_work(self->setup.processor, 0, 0);
 
-    report.unconfirmed = p2pi_missing_unconfirmed(self->missing, &report.unconfirmed_count);
+    report.unconfirmed = p2pi_missing_unconfirmed(self->missing, depends_on_edges(self), &report.unconfirmed_count);
+    if (report.end != P2P_END_NONE && report.end != P2P_END_FAILED && depends_on_edges(self))
+        log_broken_edges(self);
     report.share_count = p2pi_engine_shares(self->engine, &report.shares);
     if (p2pi_health_record_is_followed(self->health_record))
         p2pi_recording_health(self);

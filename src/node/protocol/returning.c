@@ -3,8 +3,6 @@
 #include "node/protocol/changes.h"
 #include "node/protocol/requests.h"
 
-enum { SETTLING = 4 }; /* rounds in which all nodes notice a failure, or an edge is restored */
-
 static void
 send_state(p2pi_machine *self, size_t i)
 {
@@ -52,7 +50,7 @@ leads_on_ring(p2pi_machine *self)
 {
     self->drifting = self->edges_changed ? 1 : self->drifting + (self->drifting > 0);
     self->edges_changed = 0;
-    if (self->drifting > p2p_swarm_size(self->node.swarm) + SETTLING)
+    if (self->drifting > p2p_swarm_size(self->node.swarm) + P2PI_SETTLING)
         self->drifting = 0;
     return self->drifting > 0;
 }
@@ -64,7 +62,7 @@ leads_roots(p2pi_machine *self)
         return 0;
     self->edges_changed = !p2pi_link_state_is_clique(self->link_state);
     self->drifting = self->edges_changed ? self->drifting + 1 : 0;
-    return self->drifting > SETTLING || leader(self, 0) == P2PI_NOBODY;
+    return leader(self, 0) == P2PI_NOBODY;
 }
 
 void

@@ -6,9 +6,6 @@
  * without it, so all copy it at the same point. The leader is the node that has sent the most vectors. The lowest
  * rank breaks a tie.
  *
- * While single edges are down, the roots average different vectors, and their models would drift apart without bound.
- * Every node then sends its state in every round, and copies the state of the leader among its neighbours.
- *
  * On a ring, each node copies the state of the node before it, for some rounds after each change. Node 0 leads a whole
  * ring, and the first node of a path leads that path.
  */
@@ -16,6 +13,8 @@
 #define P2PI_RETURNING_H
 
 #include "node/protocol/components.h"
+
+enum { P2PI_SETTLING = 4 }; /* rounds in which all nodes notice a failure, or an edge is restored */
 
 /** Before a round: skip rounds if that is due, and send the state over the edges that are restored. */
 void p2pi_returning_round(p2pi_machine *self);

@@ -5,6 +5,7 @@
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
 #include "node/protocol/rounds.h"
+#include "node/protocol/sitting_out.h"
 #include "node/protocol/starting.h"
 #include "node/protocol/summaries.h"
 
@@ -70,6 +71,7 @@ prepare(p2pi_machine *self)
         p2pi_ending_finish(self, end != P2P_END_NONE ? end : p2pi_ending_requested(self));
         return 0;
     }
+    p2pi_sitting_out_round(self);
     p2pi_returning_round(self);
     if (p2pi_returning_waits(self)) {
         self->run.activity = P2PI_RESTORING;
@@ -225,6 +227,8 @@ tick(p2pi_machine *self)
         p2pi_changes_graph(self);
     if (p2pi_members_paused(self->members))
         p2pi_changes_alone(self);
+    if (p2pi_members_sits_out(self->members))
+        p2pi_sitting_out_tick(self);
 }
 
 const p2pi_mode p2pi_synchronous_mode = {

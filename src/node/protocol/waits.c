@@ -151,8 +151,13 @@ log_pause(const p2pi_machine *self)
     const p2pi_node_state *node = &self->node;
     char who[P2PI_WHY_ALL];
 
-    p2pi_node_log(node, 2, "waiting without a neighbour for %s, for up to %s", list_neighbours(self, is_away, who),
-                  rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
+    if (p2pi_members_sits_out(self->members))
+        p2pi_node_log(node, 2, "waiting for the link to node %u, as long as the other nodes continue",
+                      node->near.peers[self->sitting_out.missing]);
+    else
+        p2pi_node_log(node, 2, "waiting without a neighbour for %s, for up to %s",
+                      list_neighbours(self, is_away, who),
+                      rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
 }
 
 /* Only the leader of a check knows that the tolerance is met, so the line holds whether it is met or not. */

@@ -13,6 +13,7 @@ Suite *control_suite(void);
 Suite *sim_suite(void);
 Suite *resync_suite(void);
 Suite *short_faults_suite(void);
+Suite *broken_links_suite(void);
 Suite *checkpoint_suite(void);
 Suite *granularity_suite(void);
 Suite *churn_suite(void);
@@ -42,6 +43,7 @@ main(void)
         sim_suite(),
         resync_suite(),
         short_faults_suite(),
+        broken_links_suite(),
         checkpoint_suite(),
         granularity_suite(),
         churn_suite(),

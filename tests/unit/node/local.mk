@@ -1,6 +1,7 @@
 check_PROGRAMS += check_node
 TESTS += check_node
 check_node_SOURCES = \
+	%D%/check_broken_links.c \
 	%D%/check_byzantine.c \
 	%D%/check_checkpoint.c \
 	%D%/check_churn.c \

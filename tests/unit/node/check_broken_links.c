@@ -1,0 +1,272 @@
+/* Links that break between live nodes: the result is right, or it names the ends. */
+#include "node/protocol/components.h"
+#include "swarms.h"
+
+#include <math.h>
+
+#define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+
+enum { NODES = 5, ALL = (1 << NODES) - 1, ROUNDS = 600 };
+
+static outcome out;
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static unsigned char is_cut[SWARM_MOST][SWARM_MOST];
+
+static int
+fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)packet, (void)delay;
+    return !is_cut[from][to];
+}
+
+/* directions: 1 from a to b, 2 from b to a, 3 both, and 0 repairs the link. */
+static void
+cut(size_t a, size_t b, int directions)
+{
+    is_cut[a][b] = directions & 1;
+    is_cut[b][a] = directions >> 1;
+}
+
+/* A round takes at least a hundredth of the timeout. */
+static void
+start(size_t nodes, const char *const *keys)
+{
+    static const p2p_sim_links links = { .latency = 0.01 };
+    p2p_node_config config;
+
+    swarm = swarm_of(nodes, keys);
+    ck_ok(p2p_swarm_set(swarm, "rounds", "600"));
+    ck_ok(p2p_swarm_set(swarm, "round-timeout", "1"));
+    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", "1"));
+    ck_ok(p2p_swarm_set(swarm, "connect-timeout", "2"));
+    ck_ok(p2p_swarm_set(swarm, "search", "no"));
+    config = config_of(swarm, &out);
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), fate, NULL);
+}
+
+static void
+teardown(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+    memset(is_cut, 0, sizeof is_cut);
+}
+
+static p2pi_machine *
+machine(size_t rank)
+{
+    return p2pi_sim_run_machine(run, rank);
+}
+
+static void
+run_until(size_t rank, uint32_t round)
+{
+    while (machine(rank)->node.round < round && p2pi_sim_run_step(run))
+        continue;
+}
+
+static void
+finish(void)
+{
+    while (p2pi_sim_run_step(run))
+        continue;
+}
+
+/* The nodes of the set have the optimum of their data, and name the nodes of `failed`. */
+static void
+check_result(size_t nodes, unsigned set, unsigned failed)
+{
+    int present[SWARM_MOST];
+
+    for (size_t i = 0; i < nodes; i++)
+        present[i] = set >> i & 1;
+    for (size_t i = 0; i < nodes; i++) {
+        if (!present[i])
+            continue;
+        ck_with_log(&out, out.end[i] == P2P_END_ROUNDS, "node %zu has the end %d", i, out.end[i]);
+        ck_with_log(&out, distance_of(&out, i, nodes, present) < 1e-3, "node %zu is wrong by %g", i,
+                    distance_of(&out, i, nodes, present));
+        if (!(failed >> i & 1))
+            ck_with_log(&out, out.failed[i] == failed && out.unconfirmed[i] == 0, "node %zu names %#x and %#x", i,
+                        out.failed[i], out.unconfirmed[i]);
+    }
+}
+
+static const char *const roots[] = { "method=gd", "method=ef21", "method=allreduce" };
+
+START_TEST(one_end_sits_out)
+{
+    start(NODES, KEYS("topology=complete", roots[_i / 3]));
+    run_until(0, 20);
+    cut(0, 1, 1 + _i % 3);
+    finish();
+    check_result(NODES, ALL & ~2u, 2);
+    ck_log(&out, "node 1 sits out until its link to node 0 works");
+    ck_assert_int_eq(p2pi_sim_run_status(run), P2P_ETIMEDOUT);
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "node 1: the swarm has ended without this node"));
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "its link to node 0 is broken"));
+}
+END_TEST
+
+START_TEST(the_end_with_more_broken_links_sits_out)
+{
+    start(NODES, KEYS("topology=complete", "method=gd"));
+    run_until(0, 20);
+    cut(0, 1, 3);
+    cut(0, 2, 3);
+    cut(3, 4, 3);
+    finish();
+    check_result(NODES, 2 | 4 | 8, 1 | 16);
+}
+END_TEST
+
+/* The wait is longer than connect-timeout. */
+START_TEST(it_returns_when_the_link_works)
+{
+    start(NODES, KEYS("topology=complete", roots[_i / 3]));
+    run_until(0, 20);
+    cut(0, 1, 1 + _i % 3);
+    run_until(0, 270);
+    ck_assert(p2pi_members_sits_out(machine(1)->members));
+    cut(0, 1, 0);
+    finish();
+    check_result(NODES, ALL, 2);
+}
+END_TEST
+
+START_TEST(it_returns_when_the_other_end_fails)
+{
+    start(NODES, KEYS("topology=complete", "method=gd"));
+    run_until(2, 20);
+    cut(0, 1, 3);
+    run_until(2, 100);
+    p2pi_sim_run_kill(run, 0);
+    finish();
+    check_result(NODES, ALL & ~1u, 1 | 2);
+}
+END_TEST
+
+/* The ends have equally many missing edges, and the node that has stayed has the higher rank. */
+START_TEST(a_node_that_returns_sits_out_first)
+{
+    start(3, KEYS("topology=complete", "method=gd"));
+    run_until(1, 20);
+    p2pi_sim_run_kill(run, 0);
+    run_until(1, 40);
+    cut(0, 2, 3);
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    finish();
+    check_result(3, 2 | 4, 1);
+}
+END_TEST
+
+START_TEST(a_link_that_fails_at_the_end_is_named)
+{
+    start(NODES, KEYS(_i ? "topology=ring" : "topology=complete", "method=allreduce"));
+    run_until(0, ROUNDS - 2);
+    cut(0, 1, 3);
+    finish();
+    for (size_t i = 0; i < NODES; i++)
+        ck_with_log(&out, out.unconfirmed[i] == 3, "node %zu names %#x", i, out.unconfirmed[i]);
+    ck_log(&out, "broken links may have changed the result: node 0 to node 1 in round");
+}
+END_TEST
+
+START_TEST(a_flapping_link_is_named)
+{
+    start(NODES, KEYS("topology=complete", "method=gd"));
+    for (uint32_t round = 20; round < ROUNDS; round += 20) {
+        run_until(0, round);
+        cut(0, 1, 1 + _i);
+        run_until(0, round + 1);
+        cut(0, 1, 0);
+    }
+    finish();
+    for (size_t i = 2; i < NODES; i++)
+        ck_with_log(&out, (out.failed[i] | out.unconfirmed[i]) & 2, "node %zu does not name node 1", i);
+}
+END_TEST
+
+START_TEST(exact_gossip_needs_no_single_edge)
+{
+    start(NODES, KEYS(_i / 3 ? "topology=ring" : "topology=complete", "method=cold"));
+    run_until(0, 20);
+    cut(0, 1, 1 + _i % 3);
+    finish();
+    check_result(NODES, ALL, 0);
+}
+END_TEST
+
+START_TEST(a_star_names_the_worker)
+{
+    start(NODES, KEYS("topology=star", "method=gd"));
+    run_until(0, 20);
+    cut(0, 1, 1 + _i);
+    finish();
+    check_result(NODES, ALL & ~2u, 2);
+    ck_assert_int_eq(out.end[1], P2P_END_FAILED);
+}
+END_TEST
+
+/* On the second graph, the ends have a common neighbour, and some nodes are neighbours of neither end. */
+static const struct {
+    size_t nodes;
+    const char *topology, *method, *aggregator;
+} unconfirmed[] = {
+    { NODES, "topology=complete", "method=byz-ef21", "aggregator=cgc:f=1" },
+    { 12, "topology=small-world:k=4,p=0", "method=robust-choco", "aggregator=trimmed-mean:f=1" },
+    { NODES, "topology=directed-ring", "method=sgp", "aggregator=mean" },
+    { NODES, "topology=ring", "method=dgd", "aggregator=mean" },
+    { NODES, "topology=ring", "method=allreduce", "aggregator=mean" },
+};
+
+START_TEST(both_ends_stay_and_are_unconfirmed)
+{
+    const size_t nodes = unconfirmed[_i / 3].nodes;
+
+    start(nodes, KEYS(unconfirmed[_i / 3].topology, unconfirmed[_i / 3].method, unconfirmed[_i / 3].aggregator));
+    run_until(0, 20);
+    cut(0, 1, 1 + _i % 3);
+    finish();
+    for (size_t i = 0; i < nodes; i++)
+        ck_with_log(&out, out.end[i] == P2P_END_ROUNDS && out.failed[i] == 0 && out.unconfirmed[i] == 3,
+                    "node %zu has the end %d, and names %#x and %#x", i, out.end[i], out.failed[i],
+                    out.unconfirmed[i]);
+}
+END_TEST
+
+START_TEST(a_link_that_never_works_ends_the_start)
+{
+    cut(0, 1, 1 + _i);
+    start(NODES, KEYS("topology=complete", "method=gd"));
+    finish();
+    ck_assert_int_eq(p2pi_sim_run_status(run), P2P_ETIMEDOUT);
+    ck_assert_msg(strstr(p2p_last_error(), "node 0") && strstr(p2p_last_error(), "node 1"), "%s", p2p_last_error());
+}
+END_TEST
+
+Suite *
+broken_links_suite(void)
+{
+    Suite *suite = suite_create("broken_links");
+    TCase *tc = tcase_create("broken links");
+
+    tcase_set_timeout(tc, 120);
+    tcase_add_checked_fixture(tc, NULL, teardown);
+    tcase_add_loop_test(tc, one_end_sits_out, 0, 3 * COUNT(roots));
+    tcase_add_test(tc, the_end_with_more_broken_links_sits_out);
+    tcase_add_loop_test(tc, it_returns_when_the_link_works, 0, 3 * COUNT(roots));
+    tcase_add_test(tc, it_returns_when_the_other_end_fails);
+    tcase_add_test(tc, a_node_that_returns_sits_out_first);
+    tcase_add_loop_test(tc, a_link_that_fails_at_the_end_is_named, 0, 2);
+    tcase_add_loop_test(tc, a_flapping_link_is_named, 0, 3);
+    tcase_add_loop_test(tc, exact_gossip_needs_no_single_edge, 0, 6);
+    tcase_add_loop_test(tc, a_star_names_the_worker, 0, 3);
+    tcase_add_loop_test(tc, both_ends_stay_and_are_unconfirmed, 0, 3 * COUNT(unconfirmed));
+    tcase_add_loop_test(tc, a_link_that_never_works_ends_the_start, 0, 3);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
