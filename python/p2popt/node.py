@@ -321,7 +321,7 @@ class Node:
 
         Raises:
             InvalidArgument: a value is not finite, the sizes differ, a layer was reported, or the run has ended.
-            NotSupported: the aggregator is robust, and the topology is not complete.
+            NotSupported: the aggregator is robust and the topology is not complete, or the swarm has `patience`.
         """
         result = np.array(values, np.float64, order="C")
         for start in range(0, result.size, lib.P2P_MEAN_MAX):

@@ -280,3 +280,23 @@ def test_an_own_loop_solves_a_game_on_a_set(constraints, solution):
 def test_wrong_bounds_are_refused(bounds, text):
     with pytest.raises(p2popt.InvalidArgument, match=text):
         p2popt.simulate(3, method="extragradient").run(lambda swarm, rank: play(swarm, rank, **bounds))
+
+
+def test_patience_ends_with_the_same_checked_point_at_a_slow_node():
+    gradients = [0] * 4
+
+    def solve(swarm, rank):
+        x, g = np.zeros(3), np.zeros(3)
+        node = p2popt.Node(swarm, x, g, smoothness=1, convexity=0.01)
+        while node.next():
+            g[:] = (x - rank) * [1, 0.1, 0.01]
+            gradients[rank] += 1
+            simulation.sleep(0.09 * (rank == 3))
+        return x, node.verdict.outcome
+
+    with p2popt.simulate(4, patience="auto", tolerance=1e-12, latency="1ms", compute="10ms") as simulation:
+        results = simulation.run(solve)
+    for x, outcome in results:
+        assert outcome == "converged" and list(x) == list(results[0][0])
+        assert_allclose(x, 1.5, atol=1e-4)
+    assert gradients[3] < gradients[1] / 4

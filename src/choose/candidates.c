@@ -19,7 +19,7 @@ enum {
     ANY_COMPRESSOR = IF(LOSSY) | IF(COARSE),
     ANY_GRADIENT = IF(NOISE) | IF(PROFILE),
     ANY_MINIMUM = IF(AVERAGE) | IF(NETWORK) | ANY_GRADIENT,
-    ANY = P2PI_DEMANDS & ~IF(PACED),
+    ANY = P2PI_DEMANDS & ~(IF(PACED) | IF(PATIENT)),
     TRAINING = ANY_GRADIENT | ANY_COMPRESSOR,
     CENTRAL = IF(ROOT) | IF(WHOLE),
     CENTRAL_NEWTON = IF(HESSIAN) | IF(SMOOTH) | IF(STRONG) | IF(ROOT) | IF(RELIABLE),
@@ -29,9 +29,9 @@ enum {
 /* If candidates have equal estimates, the first one wins. */
 static const p2pi_candidate table[] = {
     /* A minimum. */
-    { IF(CONVEX), IF(PROX) | IF(LOSSY), GOSSIP, "acold", BITS, LAW(MOMENTUM), 1 },
+    { IF(CONVEX), IF(PROX) | IF(LOSSY) | IF(PATIENT), GOSSIP, "acold", BITS, LAW(MOMENTUM), 1 },
     { IF(HESSIAN), ANY_COMPRESSOR, GOSSIP, "newton-tracking", "qinf:bits=8", LAW(NEWTON), 1 },
-    { 0, IF(PROX) | TRAINING, GOSSIP, "cold", BITS, LAW(GOSSIP), 1 },
+    { 0, IF(PROX) | TRAINING | IF(PATIENT), GOSSIP, "cold", BITS, LAW(GOSSIP), 1 },
     { IF(STRONG) | IF(WHOLE), 0, GOSSIP, "opapc", PLAIN, LAW(CHEBYSHEV), 1 },
     { IF(STRONG) | CENTRAL, 0, HUB, "nesterov", PLAIN, LAW(CENTRAL_MOMENTUM), 1 },
     { CENTRAL_NEWTON, 0, HUB, "newton-bag:p=1", "", TRIAL },
@@ -41,8 +41,8 @@ static const p2pi_candidate table[] = {
     { 0, IF(PROX) | ANY_GRADIENT, GOSSIP, "nids", "", TRIAL },
     { CENTRAL, TRAINING, HUB, "diana:optimiser=nesterov", BITS, TRIAL },
     { CENTRAL, TRAINING, STAR, "compose:estimator=shift,part=4,optimiser=nesterov,beta=0.5", "", TRIAL },
-    { 0, IF(PROX) | TRAINING, RING, "cold", "topk:k=10%+" BITS, TRIAL },
-    { 0, IF(PROX) | ANY_GRADIENT, RING, "dyna-cold", "", TRIAL },
+    { 0, IF(PROX) | TRAINING | IF(PATIENT), RING, "cold", "topk:k=10%+" BITS, TRIAL },
+    { 0, IF(PROX) | ANY_GRADIENT | IF(PATIENT), RING, "dyna-cold", "", TRIAL },
     { IF(STRONG), 0, COMPLETE | RING, "msda", "", TRIAL },
 
     /* A neural network. */
@@ -51,6 +51,7 @@ static const p2pi_candidate table[] = {
     { IF(NETWORK), ANY_GRADIENT | IF(LOSSY), GOSSIP, "choco:local=20,gossip=auto*2", BITS, LAW(LOCAL_GOSSIP), 20 },
     { IF(NETWORK) | IF(COARSE), TRAINING, GOSSIP, "choco:local=20", BITS, LAW(LOCAL_GOSSIP), 20 },
     { IF(NETWORK) | CENTRAL | IF(RELIABLE), IF(NOISE), HUB, "fedcomgate:tau=20", BITS, LAW(LOCAL_CORRECTED), 20 },
+    { IF(NETWORK) | IF(PATIENT), TRAINING, GOSSIP, "cold", BITS, LAW(LOCAL_GOSSIP), 1 },
     { IF(NETWORK) | IF(SIMILAR), TRAINING, GOSSIP, "choco", BITS, LAW(LOCAL_GOSSIP), 1 },
     { IF(NETWORK) | CENTRAL, TRAINING, HUB, "local-sgd:tau=20,down=same", BITS, TRIAL },
     { IF(NETWORK) | CENTRAL, TRAINING, HUB, "adam:down=same", BITS, TRIAL },
@@ -77,7 +78,7 @@ static const p2pi_candidate table[] = {
     { IF(GAME), IF(PROX) | ANY_GRADIENT, RING, "dyna-cold-vi", "", TRIAL },
 
     /* A compressor that needs a range. */
-    { IF(RANGE), IF(NETWORK) | IF(PROX) | TRAINING, GOSSIP, "dyna-cold", "", LAW(GOSSIP), 1 },
+    { IF(RANGE), IF(NETWORK) | IF(PROX) | TRAINING | IF(PATIENT), GOSSIP, "dyna-cold", "", LAW(GOSSIP), 1 },
     { IF(RANGE) | IF(GAME), IF(PROX) | TRAINING, GOSSIP, "dyna-cold-vi", "", LAW(GOSSIP), 1 },
     { IF(RANGE) | IF(AVERAGE), TRAINING, GOSSIP, "dyna-gossip", "", LAW(AVERAGE), 1 },
 

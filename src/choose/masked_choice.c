@@ -27,8 +27,8 @@ method_for(const p2p_swarm *swarm, const p2pi_situation *is)
 static int
 keys_allow_masks(const p2pi_description *v, const p2pi_situation *is)
 {
-    const unsigned obstacles =
-        P2PI_IF_ROBUST | P2PI_IF_TOLERATE | P2PI_IF_LOSSY | P2PI_IF_CHANNEL | P2PI_IF_PROFILE | P2PI_IF_PACED;
+    const unsigned obstacles = P2PI_IF_ROBUST | P2PI_IF_TOLERATE | P2PI_IF_LOSSY | P2PI_IF_CHANNEL | P2PI_IF_PROFILE |
+                               P2PI_IF_PACED | P2PI_IF_PATIENT;
     const size_t n = is->choice.nodes;
     const int is_complete =
         p2pi_situation_topology_is_free(is) || ((is->flags & P2PI_IF_ROOT) && 2 * is->graph.edges == n * (n - 1));

@@ -208,6 +208,7 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
         self->samples = fmin(self->samples, batch > 0 ? batch : P2PI_NETWORK_BATCH);
     self->every = swarm->values.every;
     self->flags |= self->every > 0 ? P2PI_IF_PACED : 0;
+    self->flags |= isinf(swarm->values.patience_seconds) ? 0 : P2PI_IF_PATIENT;
     self->entry = differs(swarm, "dtype", "f64") ? sizeof(float) : sizeof(double);
 }
 

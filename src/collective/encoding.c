@@ -233,7 +233,7 @@ encode(p2p_collective *c, p2p_view x, p2p_view h)
         h = p2p_nothing;
     }
     p2pi_filter_note(c, references != NULL ? x : v, references);
-    if (!t->plain && !(t->flags & P2PI_RANGED) && (traits_of(t->compressor) & P2P_ABSOLUTE))
+    if (!t->plain && !(t->flags & P2PI_RANGED) && !t->fits && (traits_of(t->compressor) & P2P_ABSOLUTE))
         c->comm->hop.counts.overloads += p2pi_gossip_outside(
             v, ldexp(t->scale, (int)t->doublings) * p2p_compressor_constants_of(t->compressor)->range);
     return has_basis(c) ? p2pi_basis_encode(t, v) : p2pi_transfer_encode(t, v, h);

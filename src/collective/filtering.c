@@ -3,7 +3,6 @@
 #include "collective/basis.h"
 
 #include <p2popt/random.h>
-#include <stdio.h>
 
 static const p2p_filter *
 filter_of(const p2p_collective *c)
@@ -21,19 +20,6 @@ open_personal(p2p_collective *c, p2pi_transfer *t)
     const p2p_status st = p2pi_pool_second(c->comm->pool, t->compressor, &second);
 
     return st == P2P_OK ? p2pi_transfer_init_personal(t, second, c->comm->arena) : st;
-}
-
-static p2p_status
-open_told(p2pi_comm *comm, p2pi_state *h)
-{
-    char name[P2P_TEXT_MAX];
-    p2p_status st;
-
-    snprintf(name, sizeof name, "%s.filtered", h->name);
-    st = p2pi_state_array(&comm->states, name, P2PI_STATE_OWN, p2p_view_of(h->first), comm->group.degree, &h->told);
-    for (size_t j = 0; j < comm->group.degree && st == P2P_OK; j++)
-        p2p_vec_copy(p2pi_state_at(h->told, j), p2p_view_of(h->first));
-    return st;
 }
 
 p2p_status
@@ -59,7 +45,7 @@ p2pi_filter_open(p2p_collective *c)
         st = open_personal(c, t);
     if (st != P2P_OK || c->references == NULL || c->references->told != NULL || c->memory == P2P_STORED)
         return st;
-    return open_told(c->comm, c->references);
+    return p2pi_state_add_told(&c->comm->states, c->references);
 }
 
 static p2p_passing

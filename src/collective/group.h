@@ -25,9 +25,11 @@ typedef struct {
 typedef struct {
     uint32_t node;
     p2pi_hold hold;
+    uint32_t next;   /* with patience: 1 + the round of the last exchange; 0: none since the edge came up */
     uint8_t alive;   /* the edge has not failed */
     uint8_t heard;   /* the member has sent in this hop, and all of its messages have arrived */
     uint8_t refused; /* a vector of this hop was found to be invalid while it was used */
+    uint8_t late;    /* with patience: the member has not yet answered the last message, and gets no further one */
     uint8_t fresh;   /* the edge was restored in this hop, so the other end may not use it yet */
 } p2pi_group_member;
 

@@ -1,5 +1,7 @@
 #include "collective/named_state.h"
 
+#include <p2popt/option.h>
+#include <stdio.h>
 #include <string.h>
 
 const char *
@@ -43,4 +45,17 @@ p2pi_state_array(p2pi_states *list, const char *name, p2pi_state_kind kind, p2p_
     (*out)->stride = stride;
     (*out)->count = count;
     return P2P_OK;
+}
+
+p2p_status
+p2pi_state_add_told(p2pi_states *list, p2pi_state *h)
+{
+    char name[P2P_TEXT_MAX];
+    p2p_status st;
+
+    snprintf(name, sizeof name, "%s.told", h->name);
+    st = p2pi_state_array(list, name, P2PI_STATE_OWN, p2p_view_of(h->first), h->count - 1, &h->told);
+    for (size_t j = 0; j + 1 < h->count && st == P2P_OK; j++)
+        p2p_vec_copy(p2pi_state_at(h->told, j), p2p_view_of(h->first));
+    return st;
 }

@@ -29,7 +29,7 @@ typedef struct p2pi_state {
     p2pi_real half; /* if not 0, each entry of the vectors holds two numbers of this format */
     p2p_vec first;
     size_t stride, count;    /* bytes from one vector to the next; number of vectors */
-    struct p2pi_state *told; /* references with a filter: the reference of this node, as each neighbour stores it */
+    struct p2pi_state *told; /* with a filter or patience: the reference of this node, as each neighbour stores it */
 } p2pi_state;
 
 typedef struct {
@@ -45,6 +45,9 @@ p2p_status p2pi_state_add(p2pi_states *list, const char *name, p2pi_state_kind k
 /** Add count new vectors, zeroed and aligned. Errors as above. */
 p2p_status p2pi_state_array(p2pi_states *list, const char *name, p2pi_state_kind kind, p2p_view shape, size_t count,
                             p2pi_state **out);
+
+/** Add h->told, with a copy of the first vector of the references h for each neighbour. Errors as above. */
+p2p_status p2pi_state_add_told(p2pi_states *list, p2pi_state *h);
 
 static inline size_t
 p2pi_bytes_of(p2p_vec v)

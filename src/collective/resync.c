@@ -21,6 +21,7 @@ p2pi_resync_drop(p2pi_comm *comm, size_t neighbour)
         tell_compact_route(comm);
     }
     comm->group.member[neighbour].alive = comm->group.member[neighbour].heard = 0;
+    comm->group.member[neighbour].next = comm->group.member[neighbour].late = 0;
 }
 
 /*

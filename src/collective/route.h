@@ -53,7 +53,7 @@ struct p2p_collective {
     p2pi_shared_range range;
     p2pi_filtered filtered;
     void *own;            /* state of the route */
-    p2p_vec sent, result; /* P2P_ALL_REDUCE: vectors that outlast their hop */
+    p2p_vec sent, result; /* P2P_ALL_REDUCE: vectors that outlast their hop. Patient gossip: its Laplacian */
 
     /* This stage. */
     p2pi_transfer *used;

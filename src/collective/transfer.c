@@ -15,9 +15,26 @@ bytes_of_reals(const p2pi_transfer *self)
 }
 
 static size_t
+floats_of_trailer(const p2pi_transfer *self)
+{
+    return self->tag_count + ((self->flags & P2PI_RANGED) != 0);
+}
+
+enum { GAIN, RANGE, DOUBLES_MAX };
+
+static size_t
+doubles_of_trailer(const p2pi_transfer *self)
+{
+    if (!(self->flags & P2PI_DATED))
+        return 0;
+    return 1 +
+           (!(self->flags & P2PI_RANGED) && (p2p_compressor_constants_of(self->compressor)->traits & P2P_ABSOLUTE));
+}
+
+static size_t
 bytes_of_trailer(const p2pi_transfer *self)
 {
-    return (self->tag_count + ((self->flags & P2PI_RANGED) != 0)) * sizeof(float);
+    return floats_of_trailer(self) * sizeof(float) + doubles_of_trailer(self) * sizeof(double);
 }
 
 p2p_status
@@ -87,6 +104,27 @@ p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i)
     return tag;
 }
 
+static double
+double_of(const p2pi_transfer *self, p2pi_message message, size_t i)
+{
+    double value;
+
+    memcpy(&value, message.bytes + message.len - (doubles_of_trailer(self) - i) * sizeof value, sizeof value);
+    return value;
+}
+
+double
+p2pi_transfer_gain(const p2pi_transfer *self, p2pi_message message)
+{
+    return double_of(self, message, GAIN);
+}
+
+int
+p2pi_transfer_is_fitted(const p2pi_transfer *self, p2pi_message message)
+{
+    return doubles_of_trailer(self) > RANGE && double_of(self, message, RANGE) < 0;
+}
+
 double
 p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message theirs)
 {
@@ -102,6 +140,10 @@ p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *m
 
     if (self->flags & P2PI_RANGED)
         env.scale = (double)p2pi_transfer_tag(self, *message, self->tag_count);
+    if (doubles_of_trailer(self) > RANGE)
+        env.scale = fabs(double_of(self, *message, RANGE));
+    if (self->flags & P2PI_DATED)
+        env.round = message->round;
     message->len -= bytes_of_trailer(self);
     return env;
 }
@@ -110,7 +152,7 @@ p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *m
 static p2p_env
 fit_range(const p2pi_transfer *self, p2p_env env, p2p_view x)
 {
-    if (self->flags & P2PI_RANGED) {
+    if ((self->flags & P2PI_RANGED) || (self->fits && doubles_of_trailer(self) > RANGE)) {
         const double held = p2p_compressor_constants_of(self->compressor)->range;
         const double range = p2p_vec_norminf(x) / (isfinite(held) ? held : 2);
 
@@ -123,11 +165,14 @@ fit_range(const p2pi_transfer *self, p2p_env env, p2p_view x)
 static size_t
 wrap(const p2pi_transfer *self, const p2p_env *env, uint8_t *bytes, size_t len)
 {
+    const double doubles[DOUBLES_MAX] = { [GAIN] = self->gain, [RANGE] = self->fits ? -env->scale : env->scale };
+    const size_t floats = floats_of_trailer(self) * sizeof(float);
     float trailer[P2P_TAGS_MAX + 1];
 
     memcpy(trailer, self->tags, sizeof self->tags);
     trailer[self->tag_count] = (float)env->scale;
-    memcpy(bytes + len, trailer, bytes_of_trailer(self));
+    memcpy(bytes + len, trailer, floats);
+    memcpy(bytes + len + floats, doubles, bytes_of_trailer(self) - floats);
     return len + bytes_of_trailer(self);
 }
 
@@ -138,7 +183,10 @@ check_trailer(const p2pi_transfer *self, p2pi_message message)
 
     if (bytes > 0 && message.len <= bytes)
         return p2p_fail(P2P_EPROTO, "a message of %zu bytes: expected more than its tags of %zu", message.len, bytes);
-    for (size_t i = 0; i < bytes / sizeof(float); i++) {
+    for (size_t i = 0; i < doubles_of_trailer(self); i++)
+        if (!isfinite(double_of(self, message, i)))
+            return p2p_fail(P2P_EPROTO, "the %s of a message is not finite", i == GAIN ? "gain" : "range");
+    for (size_t i = 0; i < floats_of_trailer(self); i++) {
         const float tag = p2pi_transfer_tag(self, message, i), least = i < self->tag_count ? 0 : FLT_MIN;
 
         if (!(tag >= least && tag <= FLT_MAX))
@@ -167,7 +215,7 @@ fastest_form(const p2pi_transfer *self, size_t member, p2p_env *env)
     *env = p2pi_transfer_unwrap(self, self->group->member[member].node, &message);
     if (member < self->group->degree || self->echo.len == 0)
         return message;
-    return (p2pi_message){ self->echo.bytes, self->echo.len, message.doublings };
+    return (p2pi_message){ self->echo.bytes, self->echo.len, message.doublings, message.round };
 }
 
 /* ---- sending */
@@ -175,7 +223,7 @@ fastest_form(const p2pi_transfer *self, size_t member, p2p_env *env)
 void
 p2pi_transfer_put(p2pi_transfer *self, size_t len, double nominal, double vectors)
 {
-    self->message[self->group->degree] = (p2pi_message){ self->out, len, self->doublings };
+    self->message[self->group->degree] = (p2pi_message){ self->out, len, self->doublings, self->group->round };
     self->echo.len = 0;
     self->nominal = nominal;
     self->vectors = vectors;
@@ -221,8 +269,23 @@ p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_env *e
     const p2p_status st = p2p_compressor_encode(self->personal.compressor, x, &fitted, out, self->bound, &len);
 
     if (st == P2P_OK)
-        self->personal.message[neighbour] = (p2pi_message){ out, wrap(self, &fitted, out, len), self->doublings };
+        self->personal.message[neighbour] =
+            (p2pi_message){ out, wrap(self, &fitted, out, len), self->doublings, env->round };
     return p2pi_diverged_if_refused(st);
+}
+
+p2p_status
+p2pi_transfer_recall(p2pi_transfer *self, p2pi_message message)
+{
+    const size_t own = self->group->degree;
+    const p2pi_message current = self->message[own];
+
+    if (message.round == current.round && message.len == current.len &&
+        memcmp(message.bytes, current.bytes, message.len) == 0)
+        return P2P_OK;
+    self->message[own] = message;
+    self->echo.len = 0;
+    return self->decoded.count > 0 ? decode(self, own, message, p2pi_state_at(&self->decoded, own)) : P2P_OK;
 }
 
 p2pi_message

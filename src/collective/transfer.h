@@ -5,6 +5,8 @@
  * messages are added directly from their bytes, or from the vector that their check has decoded.
  *
  * A message may end with a trailer of floats: the tags of the method, and then the range of the quantiser.
+ * With P2PI_DATED, doubles follow: the gain of the dual vectors, and the range of a quantiser that has no own range.
+ * This range is negative if the sender has fitted it to the vector.
  */
 #ifndef P2PI_TRANSFER_H
 #define P2PI_TRANSFER_H
@@ -21,6 +23,7 @@ typedef struct {
     const uint8_t *bytes;
     size_t len;         /* 0: the sender has no vector */
     unsigned doublings; /* the sender has doubled its range this often (shared_range.h) */
+    uint32_t round;     /* in which it was sent; only with patience */
 } p2pi_message;
 
 enum {
@@ -31,7 +34,8 @@ enum {
     P2PI_PERSONAL = 16,    /* each neighbour gets its own message, and the message of this node is not sent */
     P2PI_ECHOED = 32,      /* this node reads its own message from an echo, which costs a byte for each entry */
     P2PI_RECEIVED = 64,    /* this node never has a message of its own: it is a worker in a broadcast */
-    P2PI_RANGED = 128      /* each message has its own range */
+    P2PI_RANGED = 128,     /* each message has its own range */
+    P2PI_DATED = 256       /* a message may be used in another round, so it has the gain and the range of its round */
 };
 
 typedef struct p2pi_transfer p2pi_transfer;
@@ -69,6 +73,8 @@ struct p2pi_transfer {
     double scale; /* range of a P2P_ABSOLUTE compressor in this round, before doublings */
     unsigned doublings;
     float tags[P2P_TAGS_MAX]; /* for the messages of this node */
+    double gain;              /* as well, with P2PI_DATED */
+    int fits;                 /* with P2PI_DATED: the range is fitted to each vector, as with P2PI_RANGED */
 
     /* This hop. */
     uint8_t *out;            /* memory for the message of this node; NULL: the transfer is not used */
@@ -88,12 +94,19 @@ float p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t 
 /** Returns the factor of w_ij for P2P_WEIGHTED, from the two messages of an edge. It is 0 if one of them is empty. */
 double p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message theirs);
 
+/** Returns the gain in a checked message of a transfer with P2PI_DATED. */
+double p2pi_transfer_gain(const p2pi_transfer *self, p2pi_message message);
+/** Returns 1 if the sender of such a message has fitted its range. */
+int p2pi_transfer_is_fitted(const p2pi_transfer *self, p2pi_message message);
+
 /** The first len bytes at self->out are the message of this node. */
 void p2pi_transfer_put(p2pi_transfer *self, size_t len, double nominal, double vectors);
 /** The message of this node is C(x - h). h may have data only if self->plain. P2P_EDIVERGED: an entry is not finite. */
 p2p_status p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h);
 /** The message for one neighbour is C(x). Errors as above. */
 p2p_status p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_env *env, p2p_view x);
+/** Let an earlier message of this node take the place of the current one. Its bytes are borrowed. */
+p2p_status p2pi_transfer_recall(p2pi_transfer *self, p2pi_message message);
 /** Returns the message of this node for a neighbour. */
 p2pi_message p2pi_transfer_told(const p2pi_transfer *self, size_t neighbour);
 

@@ -113,6 +113,7 @@ send(p2p_context *m, p2p_collective *c, p2p_view x, int change)
     if (x.data != NULL && (st = check_shape(m, "p2p_send", x, c->shape)) != P2P_OK)
         return st;
     activate(self, c);
+    c->used->gain = m->dual_gain;
     return c->route->send(c, p2pi_filter_own(c, x), change);
 }
 
@@ -203,7 +204,7 @@ static p2p_status
 laplacian(p2p_context *m, const char *function, p2p_collective *c, double gain, p2p_duals *duals,
           p2pi_gossip_result out)
 {
-    p2p_status st = c != NULL && c == c->comm->compact && c->arrived ? P2P_OK : check_result(m, function, c, 1);
+    p2p_status st = c != NULL && c->route->laplacian != NULL && c->arrived ? P2P_OK : check_result(m, function, c, 1);
 
     if (st != P2P_OK ||
         (out.z.data != NULL && (st = check_shape(m, function, p2p_view_of(out.z), c->shape)) != P2P_OK) ||
@@ -248,7 +249,8 @@ p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out)
 {
     const p2pi_group *g = &p2pi_part_of(m)->comm.group;
 
-    if (c == NULL || (!c->arrived && c->references == NULL) || (c->route != &p2pi_route_gossip && c->route != &p2pi_route_gather)) {
+    if (c == NULL || (!c->arrived && c->references == NULL) ||
+        (c->route != &p2pi_route_gossip && c->route != &p2pi_route_gather)) {
         p2pi_part_of(m)->mistake = "p2p_hear_one reads the gossip or gather of this stage, in `receive`";
         return 0;
     }

@@ -4,6 +4,7 @@
 #include "base/spec.h"
 #include "collective/filtering.h"
 #include "collective/gossip/gossip_route.h"
+#include "collective/gossip/patient_gossip.h"
 #include "collective/gossip/storage.h"
 #include "collective/reduce/masked_route.h"
 #include "collective/reduce/root_routes.h"
@@ -203,7 +204,9 @@ open_collective(p2pi_part *self, const p2p_collective_config *config, int compre
     p2p_status st = route->fits != NULL ? route->fits(&self->comm, config) : P2P_OK;
     p2p_collective *c;
 
-    if (st == P2P_OK && may_be_compact(config))
+    if (self->comm.patient && config->route == P2P_GOSSIP && config->memory == P2P_REFERENCE)
+        route = &p2pi_route_patient_gossip;
+    else if (st == P2P_OK && may_be_compact(config))
         st = p2pi_storage_route(&self->comm, self->method->traits & P2P_METHOD_EXACT ? 2 : 1, &route);
     if (st != P2P_OK)
         return st;

@@ -71,7 +71,8 @@ typedef struct {
      * an empty one, or another one. The array is valid until the next call of the engine.
      */
     const p2pi_message *each;
-    p2p_vec share; /* SUM: doubles, valid until the hop is closed */
+    const uint8_t *late; /* SEND: 1 for each neighbour that gets no message, because it is late; NULL: none can be */
+    p2p_vec share;       /* SUM: doubles, valid until the hop is closed */
 } p2pi_task;
 
 /** Begin a round. Rounds in between are skipped. */
@@ -110,7 +111,8 @@ p2p_status p2pi_engine_hear(p2pi_engine *self, size_t neighbour, uint32_t number
 p2p_status p2pi_engine_mix(p2pi_engine *self);
 /**
  * End the hop, and use its messages. If a message of a neighbour is missing, its edge is skipped. If the method has
- * references or dual vectors, the edge is dropped. Errors as in p2pi_engine_next. P2P_ETIMEDOUT: the root of a star is
+ * references or dual vectors, the edge is dropped. With config.patient, the neighbour is late instead: it gets no
+ * message until a later hop has heard it. Errors as in p2pi_engine_next. P2P_ETIMEDOUT: the root of a star is
  * missing. The driver may then begin another round, after it has restored the edge.
  */
 p2p_status p2pi_engine_close(p2pi_engine *self);

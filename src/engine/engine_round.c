@@ -192,10 +192,13 @@ describe_message(p2pi_engine *self, const p2pi_transfer *t, p2pi_task *task)
     task->kind = P2PI_TASK_SEND;
     task->number = self->at.handed++;
     task->message = t->message[g->degree];
+    task->late = self->late;
     for (size_t j = 0; j < g->degree; j++) {
         self->each[j] = p2pi_group_sends(g, j) ? p2pi_transfer_told(t, j) : (p2pi_message){ 0 };
         if (self->each[j].bytes != task->message.bytes)
             task->each = self->each;
+        if (self->late != NULL)
+            self->late[j] = g->member[j].late;
     }
 }
 
@@ -264,14 +267,16 @@ static void
 note_heard(p2pi_engine *self, size_t member, size_t end)
 {
     const p2pi_group *g = &p2pi_first_part(self)->comm.group;
-    const int all = has_all(self, member, end);
+    const int all = has_all(self, member, end), is_missing = !all && g->member[member].alive;
+    const int patient = p2pi_first_part(self)->comm.patient;
 
-    if (!all && g->member[member].alive && g->tracked)
+    if (is_missing && g->tracked && !patient)
         p2pi_engine_drop(self, member);
     for (size_t i = self->at.closed; i < end; i++) {
         p2pi_group *group = &self->parts.at[i]->comm.group;
 
         group->member[member].heard = all && p2pi_group_hears(group, member);
+        group->member[member].late = is_missing && patient;
         group->member[member].fresh = 0;
     }
 }

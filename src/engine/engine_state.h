@@ -48,6 +48,7 @@ struct p2pi_engine {
     int settled;         /* `agreed` of the method has run */
     int deferred;        /* `initial` needs a gradient of the program, and runs in the first round */
     int32_t initialised; /* `initial` has run */
+    uint8_t *late;       /* of p2pi_task; NULL without patience */
     p2pi_message *each;  /* of p2pi_task */
     uint32_t printed;    /* checksum of the options that `parameters` shows */
     char *parameters;

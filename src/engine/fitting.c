@@ -98,11 +98,25 @@ declared_problem(const p2pi_part *part)
     return P2P_OK;
 }
 
+static size_t
+count_states(const p2pi_part *part, p2pi_state_kind kind)
+{
+    size_t count = 0;
+
+    for (const p2pi_state *s = part->comm.states.first; s != NULL; s = s->next)
+        count += s->kind == kind;
+    return count;
+}
+
+/* Before the start of the method, this finds only some of the obstacles. */
 const char *
 p2pi_obstacle_to_patience(const p2pi_part *part)
 {
-    if (!(part->method->traits & P2P_METHOD_PATIENT))
+    if (!(part->method->traits & P2P_METHOD_PATIENT) || part->method->stage_count > 1 || part->passes > 1 ||
+        (part->uses & P2PI_USES_ROOT))
         return "the method needs every message in its round";
+    if (count_states(part, P2PI_STATE_REFERENCES) > 1 || count_states(part, P2PI_STATE_DUALS) > 1)
+        return "its restarts need common rounds; give a step size, and restart=0";
     if (part->comm.screening.robust)
         return "a robust aggregator needs all neighbours, because an attacker could choose who is late";
     if (part->comm.filter != NULL)
@@ -111,7 +125,7 @@ p2pi_obstacle_to_patience(const p2pi_part *part)
 }
 
 static p2p_status
-declared_patience(const p2pi_part *part)
+fits_patience(const p2pi_part *part)
 {
     const char *obstacle = part->comm.patient ? p2pi_obstacle_to_patience(part) : NULL;
 
@@ -126,7 +140,7 @@ p2pi_fits_declared(const p2pi_part *part, unsigned compressor_traits)
     p2p_status st;
 
     if ((st = declared_variables(part)) != P2P_OK || (st = declared_compressor(part, compressor_traits)) != P2P_OK ||
-        (st = declared_topology(part)) != P2P_OK || (st = declared_patience(part)) != P2P_OK)
+        (st = declared_topology(part)) != P2P_OK || (st = fits_patience(part)) != P2P_OK)
         return st;
     return declared_problem(part);
 }
@@ -163,10 +177,8 @@ used_topology(const p2pi_part *part)
 static size_t
 count_screened(const p2pi_part *part)
 {
-    size_t count = 0;
+    size_t count = count_states(part, P2PI_STATE_REFERENCES);
 
-    for (const p2pi_state *s = part->comm.states.first; s != NULL; s = s->next)
-        count += s->kind == P2PI_STATE_REFERENCES;
     for (const p2p_collective *c = part->collectives; c != NULL; c = c->next)
         count += (c->flags & P2P_BY_RULE) && c->references == NULL;
     return count;
@@ -282,7 +294,7 @@ p2pi_fits_started(p2pi_part *part, unsigned compressor_traits)
 
     if ((st = used_pace(part)) != P2P_OK || (st = used_compressor(part, compressor_traits)) != P2P_OK ||
         (st = used_aggregator(part)) != P2P_OK || (st = used_topology(part)) != P2P_OK ||
-        (st = used_channel(part)) != P2P_OK)
+        (st = used_channel(part)) != P2P_OK || (st = fits_patience(part)) != P2P_OK)
         return st;
     warn_if_inexact(part);
     return P2P_OK;

@@ -83,6 +83,7 @@ libcore_la_SOURCES += \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
 	%D%/state/checkpoints.c %D%/state/checkpoints.h \
 	%D%/state/health_record.c %D%/state/health_record.h \
+	%D%/state/patience.c %D%/state/patience.h \
 	%D%/state/wait_clock.c %D%/state/wait_clock.h \
 	%D%/state/work_clock.c %D%/state/work_clock.h \
 	%D%/tables/column_statistics.c %D%/tables/column_statistics.h \

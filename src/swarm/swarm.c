@@ -88,7 +88,7 @@ static const p2p_option keys[] = {
       "end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number",
       offsetof(p2pi_description, tolerance) },
     { "patience", P2P_OPT_TEXT, "never", NULL, NULL,
-      "time after which a round continues without late neighbours; auto: 1.5 usual rounds",
+      "further time to wait for late neighbours, before a round continues without them",
       offsetof(p2pi_description, patience) },
     { "round-timeout", P2P_OPT_TIME, "10s", "10ms", "1d", "time without a message after which a neighbour has failed",
       offsetof(p2pi_description, round_timeout) },

@@ -8,7 +8,7 @@
  *      7  flags              28  hop  29  doublings           56  stop round
  *                            30  number                       60  CRC-32 of the 60 bytes before
  *
- * No field depends on the receiver, so a broadcast has one header. The CRC detects accidents, because a damaged header
+ * No field depends on the receiver, unless it was late (swarm key patience), so a broadcast has one header. The CRC detects accidents, because a damaged header
  * could end a swarm. The transport (CURVE, or the checksum of TCP) and the decoder check the payload.
  */
 #ifndef P2PI_HEADER_H

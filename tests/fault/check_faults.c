@@ -83,6 +83,23 @@ START_TEST(a_partition_heals)
 }
 END_TEST
 
+/* The link stalls until the other edges have done further rounds. At last it is cut, so that messages are lost. */
+START_TEST(patience_outlasts_a_flapping_link)
+{
+    begin(1, KEYS("rounds=4000000000", "report-every=10", "patience=auto", "method=acold"));
+    for (int flap = 0; flap < 6; flap++) {
+        crowd_order_both(&c, (relay_order){ 0, 1, flap < 4 ? RELAY_STALL : RELAY_CUT, 0, 3600 });
+        crowd_until_round(&c, 0, c.round[0] + 100);
+        if (flap < 4)
+            ck_with_log(&c.seen, strstr(c.seen.log, "is absent") == NULL, "%s",
+                        "the rounds have waited for a timeout");
+        crowd_order_both(&c, (relay_order){ 0, 1, RELAY_NOTHING, 0, 0 });
+        crowd_until_round(&c, 0, c.round[0] + 50);
+    }
+    end_whole(1e-6);
+}
+END_TEST
+
 /* ---- drawn schedules */
 
 static const struct {
@@ -139,12 +156,15 @@ main(void)
 {
     const char *seeds = getenv("FAULT_SEEDS");
     Suite *suite = suite_create("faults of links");
-    TCase *tc = tcase_create("faults");
+    TCase *tc = tcase_create("faults"), *patience = tcase_create("patience");
 
     tcase_set_timeout(tc, 300);
     tcase_add_test(tc, edges_recover);
     tcase_add_test(tc, a_partition_heals);
     tcase_add_loop_test(tc, a_swarm_survives_its_schedule, 0, seeds ? SETTINGS * atoi(seeds) : 0);
     suite_add_tcase(suite, tc);
+    tcase_set_timeout(patience, 300);
+    tcase_add_test(patience, patience_outlasts_a_flapping_link);
+    suite_add_tcase(suite, patience);
     return run_suites(1, &suite);
 }

@@ -81,26 +81,28 @@ START_TEST(processes_find_the_rounds_of_a_schedule)
 }
 END_TEST
 
-/* Node 2 is ten times slower. If the other nodes waited for it, none would finish. */
+/* Node 2 computes a gradient only when each other node has computed ten. If they waited for it, none would finish. */
 START_TEST(no_node_waits_for_a_slow_process)
 {
-    enum { N = 6, ROUNDS = 200 };
+    enum { N = 6 };
 
-    crowd_prepare(&c, N, "tcp", 1, KEYS("rounds=200", "patience=auto", "topology=exponential", "round-timeout=60"));
-    crowd_slow(&c, 2, 10);
-    crowd_start_all(&c);
+    crowd_prepare(&c, N, "tcp", 1,
+                  KEYS("patience=auto", "method=cold:step=0.01", "tolerance=1e-12", "rounds=1000000",
+                       "report-every=10", "topology=exponential", "round-timeout=60"));
     for (size_t i = 0; i < N; i++)
-        if (i != 2)
-            crowd_until_round(&c, i, ROUNDS - 1);
-    ck_with_log(&c.seen, c.round[2] <= ROUNDS / 10, "the slow node is at round %u", c.round[2]);
+        c.pause[i] = 0.0001;
+    crowd_start_all(&c);
+    crowd_until_round(&c, 2, 10);
+    crowd_slow(&c, 2, 10);
+    crowd_until_round(&c, 0, c.round[0] + 300);
     crowd_slow(&c, 2, 0);
     crowd_until_over(&c);
     for (size_t i = 0; i < N; i++) {
         expect_ok(i);
-        ck_with_log(&c.seen, c.seen.end[i] == P2P_END_ROUNDS, "node %zu ended by %d", i, (int)c.seen.end[i]);
-        ck_with_log(&c.seen, c.seen.round[i] == ROUNDS, "node %zu after %u rounds", i, c.seen.round[i]);
+        ck_with_log(&c.seen, c.seen.end[i] == P2P_END_TOLERANCE, "node %zu ended by %d", i, (int)c.seen.end[i]);
+        ck_assert_double_le(excess_of(&c.seen, i, N), N * 1e-12);
     }
-    ck_with_log(&c.seen, spread_of(&c.seen, N) < 0.03, "the nodes are %g apart", spread_of(&c.seen, N));
+    ck_assert(spread_of(&c.seen, N) == 0);
     crowd_finish(&c);
 }
 END_TEST
@@ -371,14 +373,11 @@ int
 main(void)
 {
     Suite *suite = suite_create("swarms of processes");
-    TCase *tc = tcase_create("swarms");
+    TCase *tc = tcase_create("swarms"), *patience = tcase_create("patience");
 
     tcase_set_timeout(tc, 300);
     tcase_add_loop_test(tc, processes_do_what_the_simulator_does, 0, 4);
     tcase_add_loop_test(tc, processes_find_the_rounds_of_a_schedule, 0, 4);
-    tcase_add_test(tc, no_node_waits_for_a_slow_process);
-    tcase_add_test(tc, patient_processes_go_on_without_a_killed_one);
-    tcase_add_test(tc, a_request_stops_a_swarm_with_patience);
     tcase_add_test(tc, a_killed_process_leaves_the_others_running);
     tcase_add_loop_test(tc, processes_gather_in_any_order, 0, 3);
     tcase_add_test(tc, a_process_that_is_started_again_joins);
@@ -392,5 +391,10 @@ main(void)
     tcase_add_test(tc, who_waits_for_another_is_not_lost);
     tcase_add_test(tc, the_last_of_two_nodes_reports_the_failure);
     suite_add_tcase(suite, tc);
+    tcase_set_timeout(patience, 300);
+    tcase_add_test(patience, no_node_waits_for_a_slow_process);
+    tcase_add_test(patience, patient_processes_go_on_without_a_killed_one);
+    tcase_add_test(patience, a_request_stops_a_swarm_with_patience);
+    suite_add_tcase(suite, patience);
     return run_suites(1, &suite);
 }

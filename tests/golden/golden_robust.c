@@ -108,7 +108,7 @@ say(void *user, uint32_t round, size_t from, size_t to, p2pi_message *message)
     if ((!c->tracked || c->encoded == round) && (st = make_forged(c, to)) == P2P_OK)
         st = encode_forged(c, round, bytes);
     c->encoded = round + 1;
-    *message = (p2pi_message){ bytes, c->len, 0 };
+    *message = (p2pi_message){ bytes, c->len, 0, 0 };
     return st;
 }
 

@@ -68,7 +68,7 @@ say(void *user, uint32_t round, size_t from, size_t to, p2pi_message *message)
     if (from < c->honest)
         return P2P_OK;
     st = make_forged(c);
-    *message = (p2pi_message){ c->forged, 1 + c->k * sizeof(double), 0 };
+    *message = (p2pi_message){ c->forged, 1 + c->k * sizeof(double), 0, 0 };
     return st;
 }
 

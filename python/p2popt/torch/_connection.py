@@ -36,6 +36,8 @@ class Connection:
     """Opens a run at the first forward pass, and a new one when the trained parameters change."""
 
     def __init__(self, optimizer: torch.optim.Optimizer, model: torch.nn.Module, swarm: Swarm, buffers: str) -> None:
+        if swarm["patience"] != "never":
+            raise ValueError(f"patience={swarm['patience']}: the optimizer needs common rounds: expected never")
         self.optimizer, self.rank = optimizer, swarm.rank
         self.replica: Replica | None = None
         self.saved: dict[str, Any] = {}  # the state from which the next run resumes

@@ -297,7 +297,7 @@ take(const reduction *self, size_t member, int reduce, uint8_t *into)
     const int own = member == self->comm->group.degree;
     const p2pi_segment s = own ? p2pi_segment_whole(phase) : sent_by(self, member);
     p2pi_message message =
-        own ? (p2pi_message){ self->buffers[self->phase], s.bytes, 0 } : self->transfer->message[member];
+        own ? (p2pi_message){ .bytes = self->buffers[self->phase], .len = s.bytes } : self->transfer->message[member];
 
     message.len -= (size_t)self->comm->group.cut;
     if (reduce && phase->largest == 0 && message.len == s.bytes) { /* reals need no copy */

@@ -52,6 +52,7 @@ send_y(void *instance, p2p_context *m)
     p2p_duals_guess(m, self->d, -1, p2p_view_of(self->ahead));
     p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(self->ahead), -m->step,
                      p2p_duals_sum(m, self->d));
+    m->dual_gain = self->dual / m->step;
     return p2p_send(m, self->e, p2p_view_of(m->g));
 }
 
@@ -71,7 +72,7 @@ update_d_and_x(void *instance, p2p_context *m)
 
     if (self->measured != NULL)
         return p2pi_measured_vi_stage.receive(self->measured, m);
-    st = p2p_laplacian_into(m, self->e, self->dual / m->step, self->d, p2p_view_of(m->g), -self->gossip, m->x);
+    st = p2p_laplacian_into(m, self->e, m->dual_gain, self->d, p2p_view_of(m->g), -self->gossip, m->x);
     if (st == P2P_OK && (st = p2p_prox(m, m->step, m->x)) == P2P_OK)
         p2pi_restart_end_round(&self->restart, m);
     return st;
@@ -239,8 +240,9 @@ static const p2p_option dyna_cold_vi_options[] = { STEP, P2PI_OPTIONS_GAINS(cold
 
 #define ROW(id, name, help, traits_, compressor_)                                                                    \
     P2PI_METHOD(id, cold_vi, restart.x, name, help, "arXiv:2105.06697; arXiv:1808.04162", id##_options,              \
-                .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_GAMES | (traits_), .start = id##_start,    \
-                .initial_point = initial_point, .initial = initial, .compressor = compressor_, P2PI_STAGES(stages))
+                .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_GAMES | P2P_METHOD_PATIENT | (traits_),    \
+                .start = id##_start, .initial_point = initial_point, .initial = initial, .compressor = compressor_,  \
+                P2PI_STAGES(stages))
 ROW(cold_vi, "cold-vi", "cold for games, with the optimistic operator", 0, NULL);
 ROW(dyna_cold_vi, "dyna-cold-vi", "dyna-cold for games: one bit per entry in a shrinking range", P2P_METHOD_RANGE,
     "binary");

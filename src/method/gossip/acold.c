@@ -84,6 +84,7 @@ send_ahead(void *instance, p2p_context *m)
     p2p_vec_combine3(self->v, 1, p2p_view_of(self->p), -m->step, p2p_view_of(m->g), -m->step,
                      p2p_duals_sum(m, self->d));
     p2p_vec_combine(m->g, 1, p2p_view_of(m->x), 1 / theta_of(self, m), p2p_view_of(self->v));
+    m->dual_gain = theta_of(self, m) * self->dual / m->step;
     return p2p_send(m, self->e, p2p_view_of(m->g));
 }
 
@@ -108,8 +109,7 @@ update(void *instance, p2p_context *m)
     acold *self = instance;
     const double theta = theta_of(self, m), tau = fmax(friction(self, m), self->safeguard.friction);
     const p2p_view move = p2p_view_of(self->v);
-    p2p_status st =
-        p2p_laplacian_into(m, self->e, theta * self->dual / m->step, self->d, move, -theta * self->gossip, self->v);
+    p2p_status st = p2p_laplacian_into(m, self->e, m->dual_gain, self->d, move, -theta * self->gossip, self->v);
 
     if (st != P2P_OK || (st = advance(m, self->v)) != P2P_OK)
         return st;
@@ -208,5 +208,6 @@ static const p2p_option options[] = { P2PI_OPTION_STEP("step size, below 4/(3L)"
                                       P2PI_OPTION_REGULARISER, P2PI_END };
 
 P2PI_METHOD(acold, acold, e, "acold", "COLD with momentum: exact and compressed, for ill-conditioned problems",
-            "arXiv:2105.06697; arXiv:2006.11773", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX,
-            .start = acold_start, .compressor = "qinf:bits=4", P2PI_STAGES(stages));
+            "arXiv:2105.06697; arXiv:2006.11773", options,
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT, .start = acold_start,
+            .compressor = "qinf:bits=4", P2PI_STAGES(stages));

@@ -34,6 +34,7 @@ send_y(void *instance, p2p_context *m)
 
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -m->step, p2p_duals_sum(m, self->d));
+    m->dual_gain = self->dual / m->step;
     return p2p_send(m, self->e, p2p_view_of(m->g));
 }
 
@@ -42,7 +43,7 @@ update_d_and_x(void *instance, p2p_context *m)
 {
     const cold *self = instance;
     const p2p_view y = p2p_view_of(m->g);
-    const p2p_status st = p2p_laplacian_into(m, self->e, self->dual / m->step, self->d, y, -self->gossip, m->x);
+    const p2p_status st = p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -self->gossip, m->x);
 
     return st == P2P_OK ? p2p_prox(m, m->step, m->x) : st;
 }
@@ -204,7 +205,7 @@ static const p2p_option dyna_cold_options[] = { STEP("2/L"), GAINS, RANGE, P2PI_
 
 #define ROW(id, name, help, source, traits_, compressor_)                                                            \
     P2PI_METHOD(id, cold, e, name, help, source, id##_options,                                                       \
-                .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | (traits_), .start = id##_start,                       \
+                .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT | (traits_), .start = id##_start,  \
                 .initial_point = initial_point, .initial = initial, .compressor = compressor_, P2PI_STAGES(stages))
 ROW(cold, "cold", "COLD: exact and linear, with any contractive or unbiased compressor", "arXiv:2105.06697", 0, NULL);
 ROW(dyna_cold, "dyna-cold", "Dyna-COLD: exact and linear, with one bit per entry in a shrinking range",

@@ -36,18 +36,23 @@ typedef struct {
 } payload;
 _Static_assert(sizeof(payload) == 120, "a message has no padding");
 
-enum { NO_CHILD, CHILD, AWAITED_CHILD };
+/* Roles of neighbours. With patience, a role is UNKNOWN until the neighbour has sent its copy of the schedule. */
+enum { NO_CHILD, CHILD, AWAITED_CHILD, UNKNOWN };
 
 /* The state has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
 typedef struct {
     schedule schedule;
-    uint32_t wave, unsent;         /* the last wave that has reached this node; the wave to send in the next hop */
-    uint32_t adding;               /* the sum of this wave is not complete */
-    uint32_t has_point;            /* the point is that of schedule.bound */
-    uint64_t hops, copied;         /* hops so far; hops before the iterate was copied */
-    double bound, nodes;           /* for reports */
-    double first;                  /* bound of the run; 0: none yet */
-    uint64_t terms;                /* nodes in the sum */
+    uint32_t wave, unsent; /* the last wave that has reached this node; the wave to send in the next hop */
+    uint32_t adding;       /* the sum of this wave is not complete */
+    uint32_t has_point;    /* the point is that of schedule.bound */
+    uint64_t hops, copied; /* hops so far; hops before the iterate was copied */
+    double bound, nodes;   /* for reports */
+    double first;          /* bound of the run; 0: none yet */
+    uint64_t terms;        /* nodes in the sum */
+    struct {               /* the check of the point. Its result may arrive after a newer schedule */
+        uint64_t made;
+        uint32_t leader, is_known;
+    } evaluated;
     p2pi_findings findings, found; /* of the schedule; the last ones that include this node */
     p2pi_evidence evidence;
     p2pi_check_history history;
@@ -71,8 +76,9 @@ struct p2pi_optimality {
     } local;
     uint8_t *role;  /* of each neighbour */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
-    int loaded;     /* the sum of the gradients is partly from a checkpoint */
-    int repeats;    /* the point is the solution of the run that resumes */
+    double adopted_at; /* time at which the node got its schedule */
+    int loaded;        /* the sum of the gradients is partly from a checkpoint */
+    int repeats;       /* the point is the solution of the run that resumes */
     struct {
         p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
     } of[];
@@ -159,7 +165,7 @@ p2pi_optimality_reset(p2pi_optimality *self)
 {
     if (self == NULL)
         return;
-    self->s->wave = self->s->unsent = self->s->adding = 0;
+    self->s->wave = self->s->unsent = self->s->adding = self->s->evaluated.is_known = 0;
     self->repeats = 0;
     self->sums.need = P2PI_NEEDS_NOTHING;
 }
@@ -330,6 +336,8 @@ p2pi_optimality_resume(p2pi_optimality *self)
         p2pi_optimality_reset(self);
         self->repeats = self->s->has_point && hops_left(&self->s->schedule) == 0;
     }
+    if (self->node->patient && self->s->wave != NO_WAVE) /* the checkpoints of the nodes may be of different rounds */
+        p2pi_optimality_reset(self);
     self->loaded = self->s->wave == GRADIENTS;
     self->s->bound = self->s->schedule.bound = NAN;
     self->s->nodes = 0;
@@ -356,7 +364,7 @@ adopt(p2pi_optimality *self, schedule p, p2pi_findings findings, uint32_t parent
 {
     state *s = self->s;
 
-    s->has_point = s->wave == GRADIENTS && p.previous == s->schedule.made && p.leader == s->schedule.leader;
+    s->has_point = s->evaluated.is_known && p.previous == s->evaluated.made && p.leader == s->evaluated.leader;
     if (s->has_point && !isnan(p.bound)) {
         s->bound = p.bound;
         s->nodes = p.nodes;
@@ -370,8 +378,11 @@ adopt(p2pi_optimality *self, schedule p, p2pi_findings findings, uint32_t parent
     s->schedule = p;
     s->schedule.parent = parent;
     s->wave = s->unsent = SCHEDULE;
+    s->copied = s->hops;
     s->adding = 0;
-    memset(self->role, NO_CHILD, self->node->near.degree);
+    self->adopted_at = self->node->now;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->role[i] = self->node->patient && p2pi_takes_part(self->node, i) ? UNKNOWN : NO_CHILD;
 }
 
 /* A schedule needs one hop more than the diameter, because a node learns its children from their copies of it. */
@@ -506,7 +517,7 @@ begin_sum(p2pi_optimality *self, uint32_t wave)
     self->s->adding = 1;
     self->s->terms = 1;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        self->role[i] = self->role[i] != NO_CHILD ? AWAITED_CHILD : NO_CHILD;
+        self->role[i] = self->role[i] == CHILD || self->role[i] == AWAITED_CHILD ? AWAITED_CHILD : NO_CHILD;
 }
 
 static p2p_status
@@ -529,6 +540,9 @@ static p2p_status
 evaluate(p2pi_optimality *self, p2p_view point, p2p_view x)
 {
     p2p_vec_copy(self->point, point);
+    self->s->evaluated.made = self->s->schedule.made;
+    self->s->evaluated.leader = self->s->schedule.leader;
+    self->s->evaluated.is_known = 1;
     self->loaded = 0;
     begin_sum(self, GRADIENTS);
     self->s->unsent = POINT;
@@ -592,8 +606,8 @@ apply(p2pi_optimality *self, size_t i, const payload *m, const p2pi_packet *pack
         adopt(self, m->schedule, m->findings, self->node->near.peers[i]);
     if (m->schedule.made != s->schedule.made || m->schedule.leader != s->schedule.leader)
         return P2P_OK;
-    if (m->wave == SCHEDULE && s->wave == SCHEDULE && m->schedule.parent == self->node->rank)
-        self->role[i] = CHILD;
+    if (m->wave == SCHEDULE && s->wave == SCHEDULE)
+        self->role[i] = m->schedule.parent == self->node->rank ? CHILD : NO_CHILD;
     else if (m->wave == POINT && s->wave == ITERATES && is_parent(self, i))
         return evaluate(self, p2p_view_of(self->work), x);
     else if (m->wave == s->wave && self->role[i] == AWAITED_CHILD) {
@@ -607,22 +621,50 @@ apply(p2pi_optimality *self, size_t i, const payload *m, const p2pi_packet *pack
     return P2P_OK;
 }
 
+/* With patience, a child may copy its iterate before its parent does. */
+static int
+is_early(const p2pi_optimality *self, const payload *m, uint64_t now)
+{
+    const state *s = self->s;
+
+    return m->sent > now || (self->node->patient && m->wave == ITERATES && s->wave == SCHEDULE &&
+                             m->schedule.made == s->schedule.made);
+}
+
 static p2p_status
 apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
 {
     p2p_status st = P2P_OK;
 
     for (size_t i = 0; i < 2 * self->node->near.degree && st == P2P_OK; i++) {
-        p2pi_packet **packet = &self->of[i / 2].kept[i % 2];
+        p2pi_packet **packet = &self->of[i / 2].kept[1 - i % 2];
         payload m;
 
-        if (*packet == NULL || (m = unpack(self, *packet)).sent > now)
+        if (*packet == NULL)
             continue;
-        if (m.sent == now)
+        m = unpack(self, *packet);
+        if (is_early(self, &m, now))
+            continue;
+        if (m.sent == now || self->node->patient)
             st = apply(self, i / 2, &m, *packet, x);
         p2pi_packet_release(self->node, packet);
     }
     return st;
+}
+
+/* With patience, a check is as slow as the latest node. Its limit then grows with the run, unless an edge has changed. */
+static int
+is_overdue(const p2pi_optimality *self)
+{
+    const p2pi_node_state *node = self->node;
+    const uint64_t hops = self->s->hops - self->s->copied;
+
+    if (hops <= longest_check(self) || is_ending(self))
+        return 0;
+    if (!node->patient)
+        return self->s->wave != SCHEDULE;
+    return node->graph.changed_at >= self->adopted_at ||
+           (hops > node->round / 4 && node->now - self->adopted_at > node->values->round_timeout);
 }
 
 p2p_status
@@ -633,15 +675,37 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     const p2p_status st = apply_all(self, now, x);
 
     s->hops++;
-    if (hops_left(&s->schedule) > 0)
+    if (hops_left(&s->schedule) > 0) {
         s->schedule.countdown--;
+        s->copied = s->hops;
+    }
     if (st == P2P_OK && completes(self))
         return s->wave == ITERATES ? take_mean(self, x) : conclude(self, now, bits);
     if (s->wave == NO_WAVE)
         lead_without_result(self, now, self->repeats ? 0 : delay_of(self, bits));
-    else if (s->wave != SCHEDULE && s->hops - s->copied > longest_check(self))
+    else if (is_overdue(self))
         lead_without_result(self, now, 0);
     return st;
+}
+
+p2p_status
+p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x)
+{
+    const p2p_status st = apply_all(self, time_of(self, 0), x);
+
+    if (is_ending(self))
+        self->s->schedule.countdown -= hops_left(&self->s->schedule);
+    return st;
+}
+
+/* The parent must also know this node as its child. */
+static int
+knows_tree(const p2pi_optimality *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->role[i] == UNKNOWN && p2pi_takes_part(self->node, i))
+            return 0;
+    return !self->node->patient || self->s->unsent == NO_WAVE;
 }
 
 /* An edge that returns during a check could join two components with different prices. Its residual shows this. */
@@ -651,10 +715,12 @@ p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double re
     state *s = self->s;
 
     self->local.residual = fmax(self->local.residual, residual);
-    if (s->wave != SCHEDULE || hops_left(&s->schedule) > 0 || is_ending(self))
+    if (s->wave != SCHEDULE || hops_left(&s->schedule) > 0 || is_ending(self) || !knows_tree(self))
         return;
-    if (self->local.x.dim > 0)
+    if (self->local.x.dim > 0) {
         p2p_vec_copy(self->local.x, own);
+        s->evaluated.is_known = 0;
+    }
     self->local.residual = residual;
     s->copied = s->hops;
     s->evidence = (p2pi_evidence){ 0 };

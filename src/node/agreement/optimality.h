@@ -16,6 +16,9 @@
  * newest schedule wins, and in a tie the lowest rank. Any node can falsify a sum, so a swarm with a robust aggregator
  * has no checks.
  *
+ * With patience, a message may take effect some rounds after it was sent. A node then copies its iterate only when all
+ * neighbours have confirmed the schedule. The bound holds for the mean of any copies, from whatever rounds they are.
+ *
  * With local variables, the last wave adds residuals instead (problem/local_evidence.h). The solution of a node is then
  * its own x from the round in which the iterates were copied.
  */
@@ -55,6 +58,8 @@ void p2pi_optimality_send(p2pi_optimality *self, size_t hop);
 p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message);
 /** A hop was closed. x: the iterate. bits: sent by the method so far. Errors of the problem. */
 p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
+/** With patience, between two rounds: other nodes have ended. If their check is the reason, it ends this node, too. */
+p2p_status p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x);
 /** A round is complete. own, residual: of a problem with local variables. */
 void p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual);
 /**

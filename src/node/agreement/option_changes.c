@@ -220,7 +220,7 @@ is_confirmed(const p2pi_option_changes *self, const uint8_t *record)
     return count > p2pi_doubted(self->node);
 }
 
-/* The countdown in a table of an earlier round is out of date. The neighbour sends it again in this round. */
+/* The countdown in a table of an earlier round is out of date. The neighbour sends it again, unless it is late. */
 p2p_status
 p2pi_option_changes_read(p2pi_option_changes *self, size_t from, uint32_t round, const uint8_t *bytes, size_t len)
 {
@@ -238,7 +238,8 @@ p2pi_option_changes_read(p2pi_option_changes *self, size_t from, uint32_t round,
             return P2P_EPROTO;
         if (!trusted && change.wait > 0 && round > self->node->round + 1)
             continue; /* a Byzantine neighbour must not postpone a change */
-        if ((change.wait == 0 || round >= self->node->round) && (trusted || is_confirmed(self, bytes + at)))
+        if ((change.wait == 0 || round >= self->node->round || self->node->patient) &&
+            (trusted || is_confirmed(self, bytes + at)))
             merge(self, &change);
     }
     return P2P_OK;

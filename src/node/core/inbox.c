@@ -13,6 +13,7 @@ typedef struct {
     uint32_t state_round;
     uint32_t round;        /* of the last vector */
     unsigned char wanted;  /* the current hop needs more vectors */
+    unsigned char late;    /* an earlier hop has given up these vectors */
     unsigned char repeats; /* the last vector was too old to be a duplicate of the network */
 } queue;
 
@@ -22,6 +23,7 @@ struct p2pi_inbox {
     size_t capacity, longest;
     uint8_t hop;
     size_t expected, wanted; /* messages of each neighbour in this hop; neighbours that have not sent them all */
+    size_t late, answered;   /* wanted neighbours that are late; neighbours that have sent all */
     queue of[];
 };
 
@@ -60,6 +62,8 @@ static void
 want(p2pi_inbox *self, queue *q, int wanted)
 {
     self->wanted = self->wanted - q->wanted + (size_t)wanted;
+    if (q->late)
+        self->late = self->late - q->wanted + (size_t)wanted;
     q->wanted = (unsigned char)wanted;
 }
 
@@ -73,6 +77,7 @@ p2pi_inbox_forget(p2pi_inbox *self, size_t i, int restarted)
         p2pi_packet_release(self->node, &q->items[--q->count].packet);
     p2pi_packet_release(self->node, &q->state);
     want(self, q, 0);
+    q->late = 0;
     if (restarted)
         q->sequence = 0;
 }
@@ -162,7 +167,9 @@ p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
         return p2pi_because(P2PI_INVALID, "data of %llu entries of type %s: expected %zu of type %s",
                             (unsigned long long)h->dim, p2p_dtype_name(h->type), node->dim,
                             p2p_dtype_name(node->type));
-    if (h->round < node->round)
+    if (node->patient && h->round >= node->values->rounds)
+        return p2pi_because(P2PI_INVALID, "data of round %u, which the run does not have", h->round);
+    if (!node->patient && h->round < node->round)
         return p2pi_because(P2PI_INVALID, "data of round %u, which is over", h->round);
     if (q->count == self->capacity)
         return p2pi_because(P2PI_INVALID, "data far ahead of its turn");
@@ -189,6 +196,24 @@ p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message)
     message->packet = NULL;
 }
 
+/* A swarm with patience resumes by restoring all edges without an offer, each end in the round of its checkpoint. */
+static int
+resumes(const p2pi_node_state *node, size_t i)
+{
+    const p2pi_edge_state *edge = &node->edges[i];
+
+    return node->patient && edge->attempt == 0 && (node->phase == P2PI_AGREEING || edge->standing == P2PI_AWAITED);
+}
+
+static int
+is_restore_round(const p2pi_node_state *node, size_t i, uint32_t round)
+{
+    const p2pi_edge_state *edge = &node->edges[i];
+
+    return resumes(node, i) ||
+           (round != P2PI_NEVER && round == (edge->standing == P2PI_AWAITED ? node->round : edge->restore));
+}
+
 /* A state that restores an edge sets the sequence number. The state of a leader uses one up. */
 static p2pi_change
 sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, int leads, int follows)
@@ -204,7 +229,7 @@ sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, int leads, int 
         q->sequence++;
         return P2PI_ACCEPTED;
     }
-    if (h->round == P2PI_NEVER || h->round != (edge->standing == P2PI_AWAITED ? self->node->round : edge->restore))
+    if (!is_restore_round(self->node, i, h->round))
         return P2PI_NO_CHANGE;
     p2pi_inbox_forget(self, i, 0);
     q->sequence = h->sequence;
@@ -238,7 +263,7 @@ p2pi_inbox_state(p2pi_inbox *self, size_t i)
 {
     p2pi_packet *state = self->of[i].state;
 
-    if (self->of[i].state_round != self->node->round)
+    if (self->of[i].state_round != self->node->round && !resumes(self->node, i))
         return NULL;
     self->of[i].state = NULL;
     return state;
@@ -251,8 +276,17 @@ p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected)
 {
     self->hop = (uint8_t)hop;
     self->expected = expected;
+    self->answered = 0;
     for (size_t i = 0; i < self->node->near.degree; i++)
         want(self, &self->of[i], p2pi_takes_part(self->node, i));
+}
+
+static int
+is_due(const p2pi_inbox *self, const queue *q)
+{
+    if (self->node->patient)
+        return q->count >= self->expected;
+    return q->read < q->count && q->items[q->read].round == self->node->round && q->items[q->read].hop == self->hop;
 }
 
 const p2pi_queued *
@@ -260,10 +294,13 @@ p2pi_inbox_next(p2pi_inbox *self, size_t i)
 {
     queue *q = &self->of[i];
 
-    if (!q->wanted || q->read == q->count || q->items[q->read].round != self->node->round ||
-        q->items[q->read].hop != self->hop)
+    if (!q->wanted || !is_due(self, q))
         return NULL;
-    want(self, q, q->read + 1 < self->expected);
+    if (q->read + 1 == self->expected) {
+        want(self, q, 0);
+        q->late = 0;
+        self->answered++;
+    }
     return &q->items[q->read++];
 }
 
@@ -272,7 +309,7 @@ p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target)
 {
     const queue *q = &self->of[i];
 
-    if (!q->wanted || q->read == q->count)
+    if (!q->wanted || q->read == q->count || self->node->patient)
         return P2PI_NO_CHANGE;
     if (q->items[q->read].round == target) /* the SKIP message arrived too late */
         return p2pi_because(P2PI_LOST, "it has left out round %u", self->node->round);
@@ -281,9 +318,34 @@ p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target)
 }
 
 int
+p2pi_inbox_lacks(const p2pi_inbox *self, size_t i)
+{
+    return self->of[i].wanted;
+}
+
+int
 p2pi_inbox_waits(const p2pi_inbox *self, size_t i)
 {
-    return i == P2PI_NOBODY ? self->wanted > 0 : self->of[i].wanted;
+    if (i == P2PI_NOBODY)
+        return self->wanted > (self->answered > 0 ? self->late : 0);
+    return self->of[i].wanted && !(self->of[i].late && self->answered > 0);
+}
+
+void
+p2pi_inbox_give_up(p2pi_inbox *self, size_t i)
+{
+    queue *q = &self->of[i];
+
+    if (!q->wanted)
+        return;
+    want(self, q, 0);
+    q->late = 1;
+}
+
+int
+p2pi_inbox_is_late(const p2pi_inbox *self, size_t i)
+{
+    return self->of[i].late;
 }
 
 void

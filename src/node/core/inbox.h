@@ -3,6 +3,10 @@
  *
  * A neighbour is at most one hop ahead, because it cannot close a hop without the messages of this node. A queue for
  * each neighbour therefore holds the messages of two hops.
+ *
+ * With patience, a hop may give up a neighbour, which is then late. Later hops read its messages as soon as all of them
+ * are there, whatever their round is, and wait for them only as long as no neighbour has answered. A late neighbour
+ * gets no further message, so the queues need not be longer.
  */
 #ifndef P2PI_INBOX_H
 #define P2PI_INBOX_H
@@ -51,9 +55,17 @@ void p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected);
 const p2pi_queued *p2pi_inbox_next(p2pi_inbox *self, size_t i);
 /** After all was read: check that no later vector replaces a missing one. target: see p2pi_round_skip_target. */
 p2pi_change p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target);
-/** Returns 1 if the hop still needs vectors of this neighbour. P2PI_NOBODY: of any neighbour. */
+/** Returns 1 if the hop has not read all vectors of this neighbour, and would still read them. */
+int p2pi_inbox_lacks(const p2pi_inbox *self, size_t i);
+/** Returns 1 if the hop waits for vectors of this neighbour. P2PI_NOBODY: of any neighbour. */
 int p2pi_inbox_waits(const p2pi_inbox *self, size_t i);
 /** Release the vectors that were read. */
 void p2pi_inbox_close(p2pi_inbox *self);
+
+/* ---- with patience */
+
+/** The hop reads no more vectors of this neighbour. It is late if some are missing. */
+void p2pi_inbox_give_up(p2pi_inbox *self, size_t i);
+int p2pi_inbox_is_late(const p2pi_inbox *self, size_t i);
 
 #endif

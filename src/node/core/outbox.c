@@ -28,6 +28,8 @@ struct p2pi_outbox {
         int unreachable;
         int is_connected; /* the link has accepted the last packet */
         uint64_t bytes;
+        uint64_t withheld; /* vectors that it has not got, because it was late. Its sequence numbers omit them */
+        uint32_t previous; /* as above, for this neighbour */
     } of[];
 };
 
@@ -102,6 +104,13 @@ p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size
                           .stop = self->stop };
 }
 
+static p2pi_header
+header_for(const p2pi_outbox *self, size_t i, p2pi_header h)
+{
+    h.sequence -= self->of[i].withheld;
+    return h;
+}
+
 /* No component asks for such a message. This check keeps a later mistake from revealing rows. */
 static int
 is_silenced(const p2pi_outbox *self, p2pi_kind kind)
@@ -162,7 +171,7 @@ p2pi_outbox_send(p2pi_outbox *self, size_t i, p2pi_packet *packet)
 int
 p2pi_outbox_control(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const void *payload, size_t len)
 {
-    const p2pi_header h = p2pi_outbox_header(self, kind, round, len);
+    const p2pi_header h = header_for(self, i, p2pi_outbox_header(self, kind, round, len));
 
     return p2pi_outbox_send(self, i, p2pi_outbox_packet(self, &h, payload));
 }
@@ -203,10 +212,11 @@ p2pi_outbox_state(p2pi_outbox *self, size_t i, size_t len)
 {
     const p2pi_edge_state *edge = &self->node->edges[i];
     const p2pi_state_prefix prefix = { self->node->sessions[i].number, edge->attempt, edge->standing == P2PI_LIVE };
-    const p2pi_header h = p2pi_outbox_header(self, P2PI_STATE, self->node->round, P2PI_STATE_PREFIX_BYTES + len);
+    const p2pi_header h =
+        header_for(self, i, p2pi_outbox_header(self, P2PI_STATE, self->node->round, P2PI_STATE_PREFIX_BYTES + len));
     p2pi_packet *packet = p2pi_outbox_packet(self, &h, NULL);
 
-    self->previous = P2PI_NEVER;
+    self->previous = self->of[i].previous = P2PI_NEVER;
     if (packet != NULL)
         p2pi_state_prefix_write(packet->bytes + P2PI_HEADER_BYTES, &prefix);
     return packet;
@@ -263,19 +273,19 @@ buffer_of(const p2pi_outbox *self, p2pi_message message)
 }
 
 static int
-is_short(const p2pi_outbox *self, const p2pi_header *h)
+is_short(const p2pi_outbox *self, const p2pi_header *h, uint32_t previous)
 {
-    return !self->full_headers && p2pi_short_header_fits(h, self->previous);
+    return !self->full_headers && p2pi_short_header_fits(h, previous);
 }
 
 static p2pi_packet *
-vector_packet(p2pi_outbox *self, const p2pi_header *h, const uint8_t *payload)
+vector_packet(p2pi_outbox *self, const p2pi_header *h, const uint8_t *payload, uint32_t previous)
 {
     uint8_t header[P2PI_SHORT_HEADER_MAX];
     p2pi_packet *packet;
     size_t len;
 
-    if (!is_short(self, h))
+    if (!is_short(self, h, previous))
         return p2pi_outbox_packet(self, h, payload);
     len = p2pi_short_header_write(h, header);
     if ((packet = self->node->link->vt->packet(self->node->link, len + h->payload)) == NULL)
@@ -298,22 +308,44 @@ common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packe
     if (len > 0) {
         h.flags |= P2PI_FLAG_ZSTD;
         self->totals.saved += message.len - len;
-    } else if (r != NULL && !is_short(self, &h)) {
+    } else if (r != NULL && !is_short(self, &h, self->previous)) {
         p2pi_header_write(&h, r->packet->bytes);
         r->used = 1;
         return r->packet;
     }
-    return *made = vector_packet(self, &h, len > 0 ? packed : message.bytes);
+    return *made = vector_packet(self, &h, len > 0 ? packed : message.bytes, self->previous);
 }
 
-typedef enum { COMMON, INDIVIDUAL, EMPTY } receivers;
+typedef enum { COMMON, INDIVIDUAL, EMPTY, LATE } receivers;
 
-static receivers
-receivers_of(const p2pi_task *task, size_t i)
+static p2pi_message
+message_for(const p2pi_task *task, size_t i)
 {
-    if (task->each == NULL || (task->each[i].bytes == task->message.bytes && task->each[i].len == task->message.len))
+    return task->each != NULL ? task->each[i] : task->message;
+}
+
+/* A neighbour that was once late has its own sequence numbers, so it shares no packet. */
+static receivers
+receivers_of(const p2pi_outbox *self, const p2pi_task *task, size_t i)
+{
+    const p2pi_message message = message_for(task, i);
+
+    if (task->late != NULL && task->late[i])
+        return LATE;
+    if (self->of[i].withheld > 0)
+        return INDIVIDUAL;
+    if (message.bytes == task->message.bytes && message.len == task->message.len)
         return COMMON;
-    return task->each[i].len > 0 ? INDIVIDUAL : EMPTY;
+    return message.len > 0 ? INDIVIDUAL : EMPTY;
+}
+
+static p2pi_packet *
+individual_packet(p2pi_outbox *self, size_t i, p2pi_header h, p2pi_message message)
+{
+    h = header_for(self, i, h);
+    h.payload = message.len;
+    h.doublings = (uint8_t)message.doublings;
+    return vector_packet(self, &h, message.bytes, self->of[i].withheld > 0 ? self->of[i].previous : self->previous);
 }
 
 static p2p_status
@@ -322,19 +354,19 @@ send_to(p2pi_outbox *self, receivers group, const p2pi_task *task, p2pi_header h
     p2pi_packet *packet = NULL, *made = NULL;
 
     for (size_t i = 0; i < self->node->near.degree; i++) {
-        if (!p2pi_takes_part(self->node, i) || receivers_of(task, i) != group)
+        if (!p2pi_takes_part(self->node, i) || receivers_of(self, task, i) != group)
             continue;
         if (group == COMMON && packet == NULL)
             packet = common_packet(self, h, task->message, &made);
         else if (group == INDIVIDUAL || packet == NULL) {
             p2pi_packet_release(self->node, &made);
-            h.payload = task->each[i].len;
-            h.doublings = (uint8_t)task->each[i].doublings;
-            packet = made = vector_packet(self, &h, task->each[i].bytes);
+            packet = made = individual_packet(self, i, h, message_for(task, i));
         }
         if (packet == NULL)
-            return p2p_fail(P2P_ENOMEM, "node %u: no memory for a message of %zu bytes", h.sender, h.payload);
+            return p2p_fail(P2P_ENOMEM, "node %u: no memory for a message of %zu bytes", h.sender,
+                            message_for(task, i).len);
         self->of[i].unreachable = !p2pi_outbox_share(self, i, packet);
+        self->of[i].previous = h.round;
     }
     p2pi_packet_release(self->node, &made);
     return P2P_OK;
@@ -353,8 +385,11 @@ p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task, p2pi_header *header
     header->doublings = (uint8_t)task->message.doublings;
     header->number = (uint16_t)task->number;
     self->totals.sequence++;
-    for (receivers group = COMMON; st == P2P_OK && group <= (task->each != NULL ? EMPTY : COMMON); group++)
+    for (receivers group = COMMON;
+         st == P2P_OK && group <= (task->each != NULL || task->late != NULL ? EMPTY : COMMON); group++)
         st = send_to(self, group, task, *header);
+    for (size_t i = 0; task->late != NULL && i < self->node->near.degree; i++)
+        self->of[i].withheld += task->late[i];
     self->previous = header->round;
     return st;
 }

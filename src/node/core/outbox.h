@@ -51,7 +51,7 @@ p2pi_place_fn p2pi_outbox_buffer;
 /** Return these buffers to the link. */
 void p2pi_outbox_clear(p2pi_outbox *self);
 
-/** Send the vector of a P2PI_TASK_SEND to all neighbours that take part. *header is set to its header. P2P_ENOMEM. */
+/** Send the vector of a P2PI_TASK_SEND to all neighbours that take part and are not late. *header is set to its header. P2P_ENOMEM. */
 p2p_status p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task, p2pi_header *header);
 /** Returns each neighbour once to which a vector could not be sent, then P2PI_NOBODY. */
 size_t p2pi_outbox_unreachable(p2pi_outbox *self);

@@ -102,6 +102,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
             NULL ||
         (self->round_skip = p2pi_round_skip_new(node, outbox)) == NULL ||
         (self->wait_clock = p2pi_wait_clock_new(node)) == NULL ||
+        (self->patience = p2pi_patience_new(node)) == NULL ||
         (self->health_record = p2pi_health_record_new(node, outbox, config, &self->loaded->problem,
                                                       &self->loaded->validation)) == NULL ||
         (self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, self->loaded->marks.columns)) == NULL ||

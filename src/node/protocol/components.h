@@ -57,6 +57,7 @@
 #include "node/protocol/mode.h"
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
+#include "node/state/patience.h"
 #include "node/state/wait_clock.h"
 #include "node/state/work_clock.h"
 #include "node/tables/tables.h"
@@ -113,6 +114,7 @@ struct p2pi_machine {
     p2pi_signed_digests *signed_digests;
     p2pi_health_record *health_record;
     p2pi_wait_clock *wait_clock;
+    p2pi_patience *patience;
     p2pi_gauges *gauges;         /* of the health record; NULL: there is none */
     p2pi_optimality *optimality; /* NULL: the run has no checks */
     p2pi_model_transfer *model_transfer;

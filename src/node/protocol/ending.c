@@ -73,6 +73,8 @@ send_bye(p2pi_machine *self)
     len = p2pi_bye_write(bytes, &bye);
     if (self->means != NULL)
         p2pi_means_send(self->means, 0);
+    if (self->node.patient && p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE)
+        p2pi_optimality_send(self->optimality, 0); /* the result may have arrived too late for a round */
     p2pi_stop_notice_send(self->stop_notice, 1);
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (self->node.sessions[i].greeted)
@@ -202,6 +204,17 @@ p2pi_ending_due(const p2pi_machine *self)
     return self->termination.stop >= rounds ? P2P_END_ROUNDS : P2P_END_STOPPED;
 }
 
+p2p_status
+p2pi_ending_catch_up(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (!node->patient || self->optimality == NULL || node->round < self->termination.stop ||
+        self->termination.stop >= node->values->rounds)
+        return P2P_OK;
+    return p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine));
+}
+
 /* ---- requests and byes */
 
 p2p_end
@@ -311,6 +324,25 @@ has_missed_all_programs(const p2pi_machine *self)
     return p2pi_has_own_loop(self) && p2pi_members_all_left(self->members);
 }
 
+/* With patience, the other nodes may complete the run before this one. It then ends after its current round. */
+p2pi_change
+p2pi_ending_without(p2pi_machine *self, size_t i)
+{
+    const p2pi_edge_state *edge = &self->node.edges[i];
+
+    if (!self->node.patient || edge->standing != P2PI_LIVE || edge->leaving != P2PI_ENDS || !edge->finished)
+        return p2pi_because(P2PI_CLOSED, "%s", edge->why);
+    p2pi_inbox_give_up(self->inbox, i);
+    return P2PI_NO_CHANGE;
+}
+
+static void
+follow_end(p2pi_machine *self, uint32_t round)
+{
+    p2pi_termination_merge_stop(&self->termination, round);
+    p2pi_patience_catch_up(self->patience, round);
+}
+
 p2pi_change
 p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -337,10 +369,10 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     else if (self->node.phase < P2PI_RUNNING || (bye.status == P2P_EDIVERGED && confirmed))
         p2pi_ending_ok(self, p2pi_ending_failure_of(&bye, message->header.sender));
     else if (bye.status == P2P_OK && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
-        p2pi_termination_merge_stop(&self->termination, message->header.round);
+        follow_end(self, message->header.round);
     /* The neighbour takes part as long as its queued vectors last. */
     if (self->node.phase == P2PI_RUNNING &&
-        (edge->standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, message->from)))
-        return p2pi_because(P2PI_CLOSED, "%s", edge->why);
+        (edge->standing == P2PI_AWAITED || p2pi_inbox_lacks(self->inbox, message->from)))
+        return p2pi_ending_without(self, message->from);
     return P2PI_NO_CHANGE;
 }

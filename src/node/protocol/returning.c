@@ -156,6 +156,15 @@ restore_edge(p2pi_machine *self, size_t i)
     p2pi_returning_state(self, i);
 }
 
+void
+p2pi_returning_resume(p2pi_machine *self, size_t i)
+{
+    p2pi_engine_drop(self->engine, i);
+    p2pi_members_set(self->members, i, P2PI_AWAITED);
+    send_state(self, i);
+    p2pi_returning_state(self, i);
+}
+
 /* A node without neighbours skips to the next restore round as soon as that is confirmed, and again if that edge fails. */
 void
 p2pi_returning_round(p2pi_machine *self)
@@ -169,6 +178,8 @@ p2pi_returning_round(p2pi_machine *self)
             return;
         if (p2pi_members_live(self->members) == 0)
             skip_to(self, next);
+        else if (self->node.patient)
+            p2pi_patience_catch_up(self->patience, next);
         else if (next > self->node.round)
             p2pi_round_skip_propose(self->round_skip, next);
         for (size_t i = 0; i < self->node.near.degree; i++)

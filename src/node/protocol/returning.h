@@ -24,5 +24,7 @@ int p2pi_returning_waits(const p2pi_machine *self);
 void p2pi_returning_state(p2pi_machine *self, size_t i);
 /** Before the first vector of a round is sent: send the state if this node is the leader. */
 void p2pi_returning_lead(p2pi_machine *self);
+/** Restore a live edge in this round. With patience, the checkpoints of its ends need not fit together. */
+void p2pi_returning_resume(p2pi_machine *self, size_t i);
 
 #endif

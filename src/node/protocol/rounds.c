@@ -101,6 +101,8 @@ open_edges(p2pi_machine *self, int joining)
             begin_without(self, i, "it had failed when the checkpoint was written");
         else if (!p2pi_takes_part(&self->node, i))
             begin_without(self, i, self->node.edges[i].why);
+        else if (self->node.patient && self->resumed.round > 0)
+            p2pi_returning_resume(self, i);
 }
 
 /* The first warning of the method is equal at all nodes, so only the root of the tree logs it as a warning. */
@@ -157,7 +159,8 @@ static p2p_status
 pass_to_engine(p2pi_machine *self, size_t i, const p2pi_queued *vector)
 {
     const p2pi_packet *packet = vector->packet;
-    const p2pi_message message = { packet->bytes + packet->len - vector->len, vector->len, vector->doublings };
+    const p2pi_message message = { packet->bytes + packet->len - vector->len, vector->len, vector->doublings,
+                                   vector->round };
     const double begun = stopwatch(self);
     const p2p_status st = p2pi_engine_hear(self->engine, i, vector->number, message);
 
@@ -186,15 +189,23 @@ p2pi_rounds_deliver(p2pi_machine *self, size_t i)
         if (pass_to_engine(self, i, vector) != P2P_OK)
             return P2PI_INVALID;
         p2pi_ending_merge_votes(self, i, vector);
+        if (!p2pi_inbox_lacks(self->inbox, i))
+            p2pi_patience_answered(self->patience, i, vector->round);
         if (p2pi_inbox_waits(self->inbox, i) && !p2pi_ending_ok(self, mix(self)))
             return P2PI_NO_CHANGE;
     }
-    if (!p2pi_inbox_waits(self->inbox, i))
+    if (!p2pi_inbox_lacks(self->inbox, i))
         return P2PI_NO_CHANGE;
     change = p2pi_inbox_overtaken(self->inbox, i, p2pi_round_skip_target(self->round_skip, i));
-    if (change == P2PI_NO_CHANGE && self->node.edges[i].leaving)
-        return p2pi_because(P2PI_CLOSED, "%s", self->node.edges[i].why);
-    return change;
+    return change == P2PI_NO_CHANGE && self->node.edges[i].leaving ? p2pi_ending_without(self, i) : change;
+}
+
+void
+p2pi_rounds_review_patience(p2pi_machine *self)
+{
+    if (p2pi_patience_ends(self->patience, p2pi_inbox_waits(self->inbox, P2PI_NOBODY)))
+        for (size_t i = 0; i < self->node.near.degree; i++)
+            p2pi_inbox_give_up(self->inbox, i);
 }
 
 static void
@@ -206,10 +217,16 @@ listen_to_all(p2pi_machine *self, const p2pi_task *task)
     self->run.expected = task->number;
     self->run.waits_since = self->node.now;
     p2pi_inbox_listen(self->inbox, task->hop, task->number);
+    p2pi_patience_listen(self->patience);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (!p2pi_inbox_is_late(self->inbox, i))
+            p2pi_patience_open(self->patience, i);
     for (size_t i = 0; follows && i < self->node.near.degree; i++)
         p2pi_returning_state(self, i);
     for (size_t i = 0; i < self->node.near.degree; i++)
         p2pi_changes_apply(self, i, p2pi_rounds_deliver(self, i));
+    if (!p2pi_inbox_waits(self->inbox, P2PI_NOBODY))
+        p2pi_rounds_review_patience(self);
 }
 
 static p2p_status
@@ -412,6 +429,34 @@ compute(p2pi_machine *self)
     p2pi_work_clock_run(&self->work, task.kind == P2PI_TASK_GRADIENT || task.kind == P2PI_TASK_TIME, self->node.now);
 }
 
+/* The round only counts. Checks and changed options advance as in a round with one hop. */
+static void
+leave_out_round(p2pi_machine *self)
+{
+    p2pi_requests_send(self);
+    if (self->optimality != NULL)
+        p2pi_optimality_send(self->optimality, 0);
+    if (!p2pi_ending_ok(self, advance_check(self)))
+        return;
+    self->run.hops = 1;
+    close_round(self);
+}
+
+/* Returns 1 if the engine can begin a round. A late node first catches up with its neighbours. */
+static int
+reach_round(p2pi_machine *self)
+{
+    while (self->node.phase == P2PI_RUNNING && self->mode->prepare(self)) {
+        self->run.hops = 0;
+        if (self->option_changes != NULL)
+            p2pi_option_changes_apply(self->option_changes);
+        if (!p2pi_patience_is_behind(self->patience))
+            return 1;
+        leave_out_round(self);
+    }
+    return 0;
+}
+
 static void
 begin_round(p2pi_machine *self)
 {
@@ -422,12 +467,9 @@ begin_round(p2pi_machine *self)
     if (!p2pi_ending_ok(self, st) || asks)
         return;
     p2pi_model_transfer_serve(self->model_transfer, p2pi_engine_iterate(self->engine)); /* the deferred requests */
-    if (!self->mode->prepare(self))
+    if (!reach_round(self))
         return;
     self->run.activity = P2PI_COMPUTING;
-    self->run.hops = 0;
-    if (self->option_changes != NULL)
-        p2pi_option_changes_apply(self->option_changes);
     p2pi_work_clock_begin_round(&self->work, self->node.now);
     p2pi_engine_round(self->engine, self->node.round);
     compute(self);
@@ -467,6 +509,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
     if (isnan(self->run.began))
         self->run.began = now;
     self->run.point.data = NULL;
+    p2pi_rounds_review_patience(self);
     if (self->run.activity == P2PI_LISTENING && p2pi_ending_has_served(self))
         abandon_round(self); /* the momentum of the method would move the model */
     if (self->run.activity == P2PI_LISTENING)

@@ -147,6 +147,8 @@ begin(p2pi_machine *self, int joining)
     p2p_status st = joining ? P2P_OK : p2pi_checkpoints_choose(self->checkpoints, self->node.rank, agreed, &round);
 
     use_agreed_numbers(self);
+    if (self->node.patient && round > 0) /* the rounds of the nodes need not be equal */
+        round = p2pi_checkpoints_newest(self->checkpoints);
     if (st == P2P_OK && round > 0 && !p2pi_checkpoints_has(self->checkpoints, round)) {
         p2pi_node_log(&self->node, 1, "another node resumes from round %u, of which this node has no checkpoint",
                       round);

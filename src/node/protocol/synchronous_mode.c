@@ -62,9 +62,12 @@ ready(const p2pi_machine *self)
 static int
 prepare(p2pi_machine *self)
 {
-    const p2p_end end = p2pi_ending_due(self);
+    p2p_end end;
 
     self->run.activity = P2PI_BETWEEN;
+    if (!p2pi_ending_ok(self, p2pi_ending_catch_up(self)))
+        return 0;
+    end = p2pi_ending_due(self);
     if ((end == P2P_END_TOLERANCE || end == P2P_END_ROUNDS) && !p2pi_summaries_after_rounds(self))
         return 0;
     if (end != P2P_END_NONE || self->end.leaves) {
@@ -101,6 +104,20 @@ static int
 is_awaited(const p2pi_machine *self, size_t i)
 {
     return self->node.edges[i].standing == P2PI_AWAITED || p2pi_inbox_waits(self->inbox, i);
+}
+
+/* The rounds continue without a late neighbour, so its last vector may have left long before this round. */
+static double
+waits_since(const p2pi_machine *self, size_t i)
+{
+    return p2pi_inbox_is_late(self->inbox, i) ? p2pi_patience_opened_at(self->patience, i) : self->run.waits_since;
+}
+
+static int
+has_timed_out(p2pi_machine *self, size_t i)
+{
+    return (is_awaited(self, i) || p2pi_inbox_is_late(self->inbox, i)) &&
+           p2pi_failure_detector_expired(self->failure_detector, i, waits_since(self, i));
 }
 
 /* Returns 1 if the round or a blocking mean waits for the neighbour. */
@@ -204,7 +221,8 @@ tick(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
     const int heartbeat_due = node->now - self->clock.heartbeat_at >= node->values->round_timeout / 16;
-    const int idle = heartbeat_due && node->now - self->run.waits_since > node->values->round_timeout / 8;
+    const double quiet = node->values->round_timeout / 8;
+    const int idle = heartbeat_due && node->now - self->run.waits_since > quiet;
     const int reports_round = p2pi_doubted(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
 
     if (self->stalls != NULL)
@@ -212,9 +230,10 @@ tick(p2pi_machine *self)
     if (heartbeat_due)
         self->clock.heartbeat_at = node->now;
     for (size_t i = 0; i < node->near.degree; i++) {
-        if (is_awaited(self, i) && p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+        if (has_timed_out(self, i))
             p2pi_changes_apply(self, i, P2PI_LOST);
-        else if (p2pi_takes_part(node, i) ? idle : reports_round && node->edges[i].restore != P2PI_NEVER)
+        else if (p2pi_takes_part(node, i) ? heartbeat_due && node->now - waits_since(self, i) > quiet
+                                          : reports_round && node->edges[i].restore != P2PI_NEVER)
             send_heartbeat(self, i);
         else if (heartbeat_due && p2pi_handshake_is_done(self->handshake, i) &&
                  p2pi_round_skip_can_reach(self->round_skip, i))

@@ -5,6 +5,7 @@
 #include "node/protocol/ending.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
+#include "node/protocol/rounds.h"
 #include "node/protocol/waits.h"
 
 #include <math.h>
@@ -94,8 +95,10 @@ void
 p2pi_machine_tick(p2pi_machine *self, double now)
 {
     self->node.now = now;
-    if (self->node.phase == P2PI_RUNNING)
+    if (self->node.phase == P2PI_RUNNING) {
         p2pi_requests_tick(self, now >= self->clock.due);
+        p2pi_rounds_review_patience(self);
+    }
     if (now < self->clock.due || self->node.phase == P2PI_ENDED)
         return;
     if (now - self->clock.due > 1)
@@ -118,5 +121,5 @@ p2pi_machine_tick(p2pi_machine *self, double now)
 double
 p2pi_machine_due(const p2pi_machine *self)
 {
-    return self->clock.due;
+    return fmin(self->clock.due, p2pi_patience_deadline(self->patience));
 }

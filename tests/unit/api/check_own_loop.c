@@ -429,7 +429,7 @@ own_loop_suite(void)
     tcase_add_checked_fixture(tc, NULL, close_programs);
     tcase_add_loop_test(tc, layers_are_reported_to_parts, 0, 6);
     tcase_add_test(tc, the_messages_of_many_parts_fit_into_the_queues);
-    tcase_add_loop_test(tc, a_pause_beyond_the_timeout_loses_no_neighbour, 0, 1);
+    tcase_add_loop_test(tc, a_pause_beyond_the_timeout_loses_no_neighbour, 0, 2);
     tcase_add_test(tc, an_optimiser_of_the_program_updates_x_in_place);
     tcase_add_loop_test(tc, single_layers_give_the_same_result, 0, 13);
     tcase_add_test(tc, updates_in_place_and_gradients_do_not_mix);

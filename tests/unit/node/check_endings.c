@@ -16,6 +16,7 @@ static const struct {
     { 4, { "method=cold", "topology=path" } },
     { 3, { "method=fedcomgate", "topology=star" } },
     { 3, { "method=scaffnew", "topology=complete" } },
+    { 3, { "patience=auto", "topology=ring" } },
     { 4, { "method=robust-gossip", "topology=complete", "aggregator=trimmed-mean:f=1" } },
 };
 

@@ -155,11 +155,9 @@ END_TEST
 static const struct {
     const char *topology, *method;
     size_t late;
-} starts[] = { { "topology=ring", "method=cold", 0 },
-               { "topology=ring", "method=cold", 2 },
-               { "topology=star", "method=diana", 3 },
-               { "topology=complete", "method=cold", 0 },
-               { "topology=complete", "method=diana", 0 } };
+} starts[] = { { "topology=ring", "method=cold", 0 },      { "topology=ring", "method=cold", 2 },
+               { "topology=star", "method=diana", 3 },     { "topology=complete", "method=cold", 0 },
+               { "topology=complete", "method=diana", 0 }, { "topology=ring", "patience=auto", 1 } };
 
 START_TEST(a_late_node_joins)
 {
@@ -263,7 +261,7 @@ members_suite(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, a_restarted_node_revives_no_other_node, 0, 1);
+    tcase_add_loop_test(tc, a_restarted_node_revives_no_other_node, 0, 2);
     tcase_add_loop_test(tc, too_few_vectors_fail_the_run, 0, 2 * COUNT(robust));
     tcase_add_loop_test(tc, too_few_vectors_wait_for_a_return, 0, COUNT(robust));
     tcase_add_loop_test(tc, a_bad_gradient_fails_only_its_node, 0, 2);

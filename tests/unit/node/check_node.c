@@ -26,6 +26,7 @@ Suite *requests_suite(void);
 Suite *recovery_suite(void);
 Suite *members_suite(void);
 Suite *pace_suite(void);
+Suite *patience_suite(void);
 Suite *double_sessions_suite(void);
 
 int
@@ -59,6 +60,7 @@ main(void)
         members_suite(),
         robust_columns_suite(),
         pace_suite(),
+        patience_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -401,6 +401,17 @@ START_TEST(a_mean_of_too_few_nodes_ends_with_a_warning)
 }
 END_TEST
 
+START_TEST(lost_contributions_are_repeated)
+{
+    describe(N, KEYS("patience=auto", "topology=ring"));
+    loss = 0.01;
+    open_run();
+    until(0, 20);
+    for (int k = 0; k < 30; k++)
+        expect_mean(N, 1, k, 55.0 / 6);
+}
+END_TEST
+
 /* ---- the public functions, on sockets */
 
 static p2p_node *nodes[3];
@@ -496,7 +507,8 @@ requests_suite(void)
     tcase_add_loop_test(tc, means_reach_all_nodes, 0, KINDS);
     tcase_add_test(tc, a_mean_does_not_wait_for_one_silent_node);
     tcase_add_test(tc, a_mean_of_too_few_nodes_ends_with_a_warning);
-    tcase_add_loop_test(tc, all_of_it_works_on_sockets, 0, 1);
+    tcase_add_test(tc, lost_contributions_are_repeated);
+    tcase_add_loop_test(tc, all_of_it_works_on_sockets, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -17,6 +17,7 @@ check_node_SOURCES = \
 	%D%/check_node.c \
 	%D%/check_optimality.c \
 	%D%/check_pace.c \
+	%D%/check_patience.c \
 	%D%/check_column_statistics.c \
 	%D%/check_recovery.c \
 	%D%/check_requests.c \
