@@ -24,7 +24,7 @@ LARGE = "localisation", "power_flow", "platoon", "charging", "dispatch"
 def test_the_units_change_neither_the_solution_nor_much_the_rounds(name):
     problem, rounds = getattr(problems, name)(), []
     for units in UNITS if name in SMALL or os.environ.get("ALL_UNITS") else UNITS[3:4]:
-        run = problems.run(problem, units=units, rounds=None)
+        run = problems.run(problem, units=units, rounds=None, tolerance=None)
         print(name, units, run.last, f"{problem.error(run.x):.0e}")
         assert run.ends == [TOLERANCE] * len(problem.parts) and problem.error(run.x) < 2e-5, run.log
         rounds.append(run.last)
@@ -33,7 +33,7 @@ def test_the_units_change_neither_the_solution_nor_much_the_rounds(name):
 
 @pytest.mark.parametrize("units", UNITS[3:])
 def test_an_infeasible_budget_is_found_in_other_units(units):
-    assert "cannot be met" in problems.run(problems.dispatch(1.001), units=units, rounds=None).log
+    assert "cannot be met" in problems.run(problems.dispatch(1.001), units=units, rounds=None, tolerance=None).log
 
 
 # ---- six generators with the cost a P^2 + b P for an hour, and P in MW
