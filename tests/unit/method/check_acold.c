@@ -128,7 +128,7 @@ START_TEST(unfit_settings_are_refused_with_a_remedy)
         p2pi_storage storage;
     } rows[] = {
         { "ring", "qinf:bits=4", NULL, "batch 4: expected 0", .batch = 4 },
-        { "complete", "qinf:bits=4", "trimmed-mean:f=1", "robust-choco", .batch = 0 },
+        { "complete", "qinf:bits=4", "trimmed-mean:f=1", "supports only the mean", .batch = 0 },
         { "matchings", "qinf:bits=4", NULL, "changes from round to round", .batch = 0 },
         { "directed-ring", "qinf:bits=4", NULL, "rows and columns sum to 1", .batch = 0 },
         { "ring", "sign", NULL, "use qinf:bits=4 or topk", .batch = 0 },
