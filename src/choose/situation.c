@@ -89,8 +89,8 @@ add_problem(p2pi_situation *self, p2p_problem *problem, size_t nodes)
 }
 
 /*
- * Two made-up rows show only the kind of the problem. If they do not fit its options, such as the positive class, the
- * name alone counts. No Hessians are sent, because their size is unknown.
+ * Two made-up rows, or one for a matrix, show only the kind of the problem. If they do not fit its options, such as the
+ * positive class, the name alone counts. No Hessians are sent, because their size is unknown.
  */
 static p2p_status
 assume_problem(p2pi_situation *self, const p2p_spec *spec, const char *path)
@@ -99,7 +99,7 @@ assume_problem(p2pi_situation *self, const p2p_spec *spec, const char *path)
     p2p_problem *problem = NULL;
     p2pi_origin origin;
     p2p_data *data;
-    const p2p_status st = p2p_data_from_dense(&data, 2, 1, zero_one, zero_one);
+    const p2p_status st = p2p_data_from_dense(&data, spec->traits & P2P_SPEC_VALUES ? 1 : 2, 1, zero_one, zero_one);
 
     if (st != P2P_OK)
         return st;

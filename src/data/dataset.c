@@ -30,6 +30,7 @@ p2pi_data_make(p2p_data **out, p2pi_data_arrays *storage, size_t rows, size_t co
     self->rows = (p2pi_rows){ rows, cols, storage->values, storage->columns, storage->starts, 0 };
     self->labels = storage->labels;
     self->total = rows;
+    self->is_in_order = 1;
     *out = self;
     return P2P_OK;
 fail:

@@ -111,17 +111,11 @@ width_of(const p2p_data *data)
 }
 
 static p2p_status
-check_columns(const p2p_data *data)
+check_data(const p2p_data *data)
 {
-    for (size_t k = 0; k < data->schema.column_count; k++)
-        if (data->schema.columns[k].level_count > 0)
-            return p2p_fail(P2P_EINVAL,
-                            "a column has text, such as \"%.40s\": expected numbers; csv:skip=COLUMN:FILE "
-                            "leaves it out",
-                            data->schema.columns[k].levels[0]);
     if (data->schema.scale != P2P_SCALE_NONE)
         return p2p_fail(P2P_EINVAL, "the data option scale would change the game: expected scale=none");
-    if (!data->own && data->schema.site_count > 0 && !data->is_in_order)
+    if (!data->own && !data->is_in_order)
         return p2p_fail(P2P_EINVAL, "the shard rule reorders or omits rows: expected shard contiguous or own");
     return P2P_OK;
 }
@@ -169,7 +163,7 @@ read_matrix(p2p_problem *self, size_t cols, int is_whole)
     const p2p_data *data = self->data;
     p2p_status st;
 
-    if ((st = check_columns(data)) != P2P_OK || (st = check_sites(data)) != P2P_OK)
+    if ((st = check_data(data)) != P2P_OK || (st = check_sites(data)) != P2P_OK)
         return st;
     s->rows = is_whole ? data->rows.rows : data->total;
     s->first = is_whole ? 0 : data->first;

@@ -131,6 +131,22 @@ make_scratch(p2p_problem *self)
     return self->x && self->g ? P2P_OK : P2P_ENOMEM;
 }
 
+/* In a matrix of values, the label is a column like the others. */
+static p2p_status
+refuse_text(const p2p_schema *schema)
+{
+    for (size_t k = 0; k <= schema->column_count; k++) {
+        const p2p_column *column = k > 0 ? &schema->columns[k - 1] : &schema->label;
+
+        if (column->level_count > 0)
+            return p2p_fail(
+                P2P_EINVAL,
+                "a column has text, such as \"%.40s\": expected numbers; csv:skip=COLUMN:FILE leaves it out",
+                column->levels[0]);
+    }
+    return P2P_OK;
+}
+
 static p2p_status
 open_built_in(p2p_problem *self)
 {
@@ -138,6 +154,8 @@ open_built_in(p2p_problem *self)
     const int64_t *weights = option_named(self, "weights");
     p2p_status st;
 
+    if (self->data != NULL && (traits & P2PI_PROBLEM_VALUES) && (st = refuse_text(&self->data->schema)) != P2P_OK)
+        return st;
     if (self->data != NULL && self->data->schema.label.level_count > 0 && !p2pi_problem_has_classes(self->vt))
         return p2p_fail(
             P2P_EINVAL,
