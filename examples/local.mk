@@ -1,11 +1,11 @@
 # Scripts use the tool, the programs the library alone; tests run all of them.
 # The files of the two lists nobase_dist_example_* are installed in $(docdir)/examples.
 exampledir = $(docdir)
-nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/fashion.sh %D%/own-method.sh %D%/platoon.py
+nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/cournot.py %D%/fashion.sh %D%/own-method.sh %D%/platoon.py
 nobase_dist_example_DATA = %D%/CMakeLists.txt %D%/train.py %D%/classify.c %D%/embed.c %D%/factorise.c \
 	%D%/factorise-alone.c %D%/federated.c %D%/game.c %D%/network.c %D%/rule.c %D%/sensors.c %D%/thermometer.c \
-	%D%/charge.c %D%/localise.c %D%/plugin.c
-example_programs = charge classify embed factorise factorise-alone federated game localise network rule sensors thermometer
+	%D%/charge.c %D%/cournot.c %D%/localise.c %D%/plugin.c
+example_programs = charge classify cournot embed factorise factorise-alone federated game localise network rule sensors thermometer
 check_PROGRAMS += $(example_programs)
 tests/examples.log: $(example_programs) $(check_SCRIPTS)
 embed_SOURCES = %D%/embed.c
@@ -20,6 +20,10 @@ classify_SOURCES = %D%/classify.c
 classify_CPPFLAGS = $(embed_CPPFLAGS)
 classify_CFLAGS = $(P2P_CFLAGS)
 classify_LDADD = libp2popt.la
+cournot_SOURCES = %D%/cournot.c
+cournot_CPPFLAGS = $(embed_CPPFLAGS)
+cournot_CFLAGS = $(P2P_CFLAGS)
+cournot_LDADD = libp2popt.la
 factorise_SOURCES = %D%/factorise.c
 factorise_CPPFLAGS = $(embed_CPPFLAGS)
 factorise_CFLAGS = $(P2P_CFLAGS)

@@ -30,6 +30,7 @@ dist_man_MANS += \
 	%D%/p2popt-migration.7 \
 	%D%/p2popt-model.5 \
 	%D%/p2popt-node.1 \
+	%D%/p2popt-own-game.7 \
 	%D%/p2popt-own-method.7 \
 	%D%/p2popt-own-python.7 \
 	%D%/p2popt-research.7 \

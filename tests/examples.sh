@@ -10,8 +10,10 @@ classify() {
         said summary "accuracy 0.833"
 }
 check "classify.c reaches the optimum, and the tool reads its model" classify
-game() { "$BUILDDIR/game" >game.out && said game.out "rock 0.500000, paper 0.166667, scissors 0.333333"; }
+game() { "$BUILDDIR/game" >game.out && said game.out "rock 0.5000, paper 0.1667, scissors 0.3333" "duality gap"; }
 check "game.c finds how often to play what" game
+cournot() { "$BUILDDIR/cournot" >cournot.out && said cournot.out "firm 0 makes 30.00; converged" "firm 4 makes 0.00"; }
+check "cournot.c finds the outputs of the firms" cournot
 network() {
     "$BUILDDIR/network" >network.out && awk '/at most/ { good = $8 < 0.02 } END { exit !good }' network.out
 }

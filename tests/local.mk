@@ -62,6 +62,7 @@ failing_memory_ldflags = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=re
 # CK_EXCLUDE_TAGS=once does with the cases of a unit program that have this tag.
 once = \
 	%D%/swarm/bound.sh \
+	%D%/swarm/games.sh \
 	%D%/swarm/verdict.sh \
 	%D%/python.sh \
 	%D%/python-extras.sh \

@@ -1,4 +1,4 @@
-"""The code of p2popt-numpy(7), p2popt-own-python(7) and p2popt-research(7), and the solvers for benchopt."""
+"""The Python code of the manual pages, and the solvers for benchopt."""
 
 import os
 import re
@@ -40,6 +40,12 @@ def test_the_page_on_own_code_runs_and_its_methods_converge():
     spec = "cold:step=2,gossip=0.5,dual=0.5"
     built_in = p2popt.solve(names["X"], names["y"], method=spec, compressor="qinf:bits=4", **names["task"])
     np.testing.assert_allclose(names["cold"].x, built_in.x, atol=1e-12)
+
+
+def test_the_guide_to_games_finds_the_known_solutions():
+    names = run_page("p2popt-own-game.7")
+    assert names["verdict"].outcome == "converged" and names["cost"] == pytest.approx(153.675, rel=1e-5)
+    np.testing.assert_allclose(names["outputs"], [36.93, 41.82, 43.71, 42.66, 39.18], atol=0.005)
 
 
 def test_the_tutorial_has_its_table_and_a_figure_with_five_baselines(tmp_path, monkeypatch):

@@ -40,6 +40,8 @@ START_TEST(values_are_those_of_the_definition)
         { "simplex", 1, { 5, 1, 0, -7 }, { 1, 0, 0, 0 } },
         { "simplex", 1, { 1, 0.5, -1, -1 }, { 0.75, 0.25, 0, 0 } },
         { "simplex:total=2", 1, { 2, 1, -5, -5 }, { 1.5, 0.5, 0, 0 } },
+        { "simplex", 1, { 1e30, 0, 1e30, 0 }, { 0.5, 0, 0.5, 0 } },
+        { "l1-ball", 1, { 1e30, 0, -1e30, 0 }, { 0.5, 0, -0.5, 0 } },
     };
     double out[4];
 
@@ -155,7 +157,7 @@ prox_suite(void)
     Suite *suite = suite_create("prox");
     TCase *tc = tcase_create("prox");
 
-    tcase_add_loop_test(tc, values_are_those_of_the_definition, 0, 13);
+    tcase_add_loop_test(tc, values_are_those_of_the_definition, 0, 15);
     tcase_add_loop_test(tc, simplex_projections_are_optimal, 0, 5);
     tcase_add_test(tc, a_linear_function_is_lowest_in_a_corner_of_a_box);
     tcase_add_loop_test(tc, bad_regularisers_are_refused, 0, 6);

@@ -1,0 +1,65 @@
+"""cold-vi on own operators without constants. `python3 games.py` runs all games in all units, and prints the rounds."""
+
+import dataclasses
+
+import games
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+pytestmark = pytest.mark.filterwarnings("error")
+
+
+def assert_solved(game, error=1e-4, **settings):
+    node, x = games.solve(game, **settings)
+    assert node.verdict.outcome == "converged" and game.error(x) < error
+    return node
+
+
+@pytest.mark.parametrize(
+    "make, size, force",
+    [(games.cournot, 1e-6, 1), (games.tournament, 1, 1e-6), (games.constant, 1e6, 1), (games.discriminator, 1, 1e6)],
+)
+def test_a_game_is_solved_in_other_units(make, size, force):
+    assert_solved(make(), size=size, force=force)
+
+
+def test_floats_are_enough():
+    assert_solved(games.transport(), 1e-3, size=1e-6, force=1e6, dtype=np.float32)
+
+
+def test_one_bit_needs_no_constants():
+    assert_solved(games.cournot(), size=1e6, method="dyna-cold-vi")
+
+
+def test_a_start_near_0_is_no_divergence():
+    assert_solved(games.affine([np.eye(1)] * 2, [[-1], [-3]], (1,), start=1e-9))
+
+
+def test_the_steps_shrink_if_single_operators_are_not_monotone():
+    assert_solved(games.complementarity(), topology="path", rounds=3000, tolerance="auto")
+
+
+@pytest.mark.parametrize("spec", ["ball:r=1", "l1:lambda=1"])
+def test_a_prox_over_two_layers_keeps_its_solution(spec):
+    curvature, offset = np.array([1.0, 1, 30, 30]), np.array([3.0, -0.5, 20, -40])
+    game = games.affine([np.diag(curvature)] * 2, [-offset] * 2, (2, 2))
+    _, x = games.solve(game, node={"set": spec})
+    y = x - (curvature * x - offset)
+    assert_allclose(x, y / np.linalg.norm(y) if "ball" in spec else np.sign(y) * np.maximum(abs(y) - 1, 0), atol=1e-4)
+
+
+def test_an_infeasible_program_is_not_solved():
+    game = games.affine([games.saddle(np.ones((1, 1)))] * 2, [[1, -1]] * 2, (1, 1), lower=0)
+    with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
+        games.solve(game, rounds=500, tolerance="auto")
+
+
+def test_noise_needs_a_step_size():
+    draw = np.random.default_rng(0).normal
+    game = games.Game(2, lambda x, rank: x - 1 + draw(size=3) / 10, np.zeros(3), (3,), games.distance_to([1, 1, 1]))
+    with pytest.raises(p2popt.InvalidArgument, match="two values at one point.*give a step"):
+        games.solve(game)
+    assert game.error(games.solve(game, method="cold-vi:step=0.05", rounds=200)[1]) < 0.1

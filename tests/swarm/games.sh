@@ -1,0 +1,56 @@
+#!/bin/sh
+# Real nodes solve games from their own files, and resume cold-vi from a checkpoint.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+# play PROBLEM: runs both nodes on their files game.csv. $ends has the statuses.
+play() {
+    pids='' ends=''
+    "$P2POPT" init --nodes 2 --data game.csv --shard own --problem "$1" --output s --force &&
+        sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml || return 1
+    for i in 0 1; do
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --certificate ../s/node-$i.cert_secret --allow-unmasked \
+            --limits none --output out --force) >$i.out 2>$i.err &
+        pids="$pids $!" started="$started $!"
+    done
+    for pid in $pids; do
+        ends "$pid" 100
+        ends=$ends$status
+    done
+    cat 0.out 0.err
+}
+mkdir 0 1
+
+# The mean of the files is (3 -1; -2 1), with the strategies (3/7, 4/7) and (2/7, 5/7), and the value 1/7.
+matrix() {
+    printf 'left,right\n4,0\n-5,1\n' >0/game.csv && printf 'left,right\n2,-2\n1,1\n' >1/game.csv
+    play matrix-game && is "$ends" 00 statuses && ! grep -i 'warning\|label' 0.err &&
+        said 1.out "converged" "duality gap" "1            0.42857" "right        0.71428" "row player: 0.14285"
+}
+check "own payoffs are averaged" matrix
+
+shapes() {
+    echo 7,7 >>1/game.csv
+    play matrix-game && is "$ends" 22 statuses && said 0.err "expected matrices of one shape"
+}
+check "own payoffs need one shape" shapes
+
+# Two firms with the unit costs 10 and 40 sell at the price 100 - a - b. Each one has only its own row.
+affine() {
+    printf 'a,b,q\n2,1,-90\n0,0,0\n' >0/game.csv && printf 'a,b,q\n0,0,0\n1,2,-60\n' >1/game.csv
+    play affine-game:set=orthant && is "$ends" 00 statuses &&
+        awk '$1 == "a" { a = $2 - 40 } $1 == "b" { b = $2 - 10; n++ } END { exit !(n && a * a + b * b < 1e-6) }' 0.out
+}
+check "firms find their equilibrium" affine
+
+# The checkpoints are from the first survey, from a later one, and from between two surveys.
+resumes() {
+    set -- --quiet --force --transport inproc --nodes 4 --topology ring --problem matrix-game --method cold-vi
+    "$P2POPT" run "$@" --rounds 150 --output whole >log || return 1
+    for round in 3 54 90; do
+        "$P2POPT" run "$@" --rounds $round --checkpoint saved$round >log &&
+            "$P2POPT" run "$@" --rounds 150 --checkpoint saved$round --resume --output rest >log &&
+            cmp whole/solution.npy rest/solution.npy || return 1
+    done
+}
+check "measured step sizes resume with the same bytes" resumes
+plan
