@@ -45,6 +45,7 @@ dist_man_MANS += \
 	%D%/p2popt-regression.7 \
 	%D%/p2popt-run-files.5 \
 	%D%/p2popt-run.1 \
+	%D%/p2popt-sites.7 \
 	%D%/p2popt-solve.1 \
 	%D%/p2popt-status.1 \
 	%D%/p2popt-stop.1 \
@@ -79,9 +80,9 @@ CLEANFILES += p2popt.pdf
 .PHONY: need-mandoc
 need-mandoc:
 	@test "$(MANDOC)" != : || { echo "mandoc is missing: install it, and run configure again" >&2; exit 1; }
-html-local: need-mandoc p2popt$(EXEEXT) p2popt-lab$(EXEEXT)
-	MANDOC=$(MANDOC) PATH="$(abs_builddir):$$PATH" P2POPT_DATADIR="$(abs_srcdir)/share" $(srcdir)/%D%/html/build manual
+html-local: need-mandoc man3.stamp p2popt$(EXEEXT) p2popt-lab$(EXEEXT)
+	MANDOC=$(MANDOC) PATH="$(abs_builddir):$$PATH" P2POPT_DATADIR="$(abs_srcdir)/share" $(srcdir)/%D%/html/build manual man3
 pdf-local: need-mandoc
-	$(MANDOC) -I os=p2popt -T pdf -O paper=a4 $$(sed -n 's|^@|$(srcdir)/%D%/|p' $(srcdir)/%D%/html/index.html) >p2popt.pdf
+	$(MANDOC) -I os=p2popt -T pdf -O paper=a4 $$(sed -n '/\*/!s|^@|$(srcdir)/%D%/|p' $(srcdir)/%D%/html/index.html) >p2popt.pdf
 mostlyclean-local:
 	rm -rf manual man3 man3.stamp

@@ -37,6 +37,11 @@ links_have_targets() (
     ! grep -oE ' (href|src)="[^":]*"' -- *.html | sed 's/"$//; s/: href="#/#/; s/.*="//' | grep -vxFf "$work/targets"
 )
 
+has_all_functions() {
+    for page in man3/*.3; do [ -s "manual/${page#man3/}.html" ] || { echo "manual lacks $page" && return 1; }; done
+    grep -F 'href="p2popt-node.h.3.html"' manual/index.html && grep -F 'href="p2p_node_new.3.html"' manual/p2popt-node.h.3.html
+}
+
 begins_with_tutorial() { grep -m 1 '<a href' manual/index.html | grep -F p2popt-tutorial.7.html; }
 each_idea_has_a_figure() {
     [ "$(grep -c '<figure>' manual/p2popt-tutorial.7.html)" = "$(grep -c '^Example:' "$SRCDIR/man/p2popt-tutorial.7")" ]
@@ -51,8 +56,10 @@ check "the manuals are built" make make -s html pdf
 check "the index names all pages" mandoc index_is_complete
 check "the index begins with the tutorial" mandoc begins_with_tutorial
 check "each experiment of the tutorial has its figure" mandoc each_idea_has_a_figure
+check "each function has its page, and the index leads to it" mandoc has_all_functions
 check "all links have a target" mandoc links_have_targets
 check "the PDF has the text of all pages" pdftotext pdf_is_complete
 check "a name finds its entry first" chromium finds_first cold p2popt-gossip.7.html#cold
+check "a function finds its page first" chromium finds_first p2p_node_new p2p_node_new.3.html#NAME
 check "the search reads the text" chromium finds_first WEISZFELD+outlier p2popt-aggregators.7.html#geomed
 echo "1..$n"

@@ -1,11 +1,17 @@
 #!/bin/sh
 # Installs the project, and runs the examples of the README in order, in one shell, as a user who is not root.
-# readme-torch.sh runs the example with PyTorch.
+# The nodes of the tutorial and the first command of p2popt-sites(7) follow. readme-torch.sh runs the example with PyTorch.
 . "$SRCDIR/tests/swarm_lib.sh"
 . "$SRCDIR/tests/readme_lib.sh"
 
 commands_of '/^## PyTorch$/,/^## /!p' >script
+guide=$SRCDIR/man/p2popt-sites.7
+sed -n '/^\.Sh REAL NODES/,/^\.Ed/p' "$SRCDIR/man/p2popt-tutorial.7" | sed '1,/^\.Bd/d; $d; s/\\e/\\/; s/ node\$i/ tutorial$i/' >>script
+sed -n 's|^\.Dl \(p2popt run\) |\1 examples/hospitals/ulm/|p' "$guide" >>script
 check "the examples run" runs
+nodes_converge() { for i in 0 1 2 3; do said "home/$1$i/model.json" '"reached": true' || return; done; }
+check "the nodes of the README converge" nodes_converge node
+check "the nodes of the tutorial converge" nodes_converge tutorial
 check "the short form ends with a model" said home/patients-model/model.json '"reached": true'
 
 cd home/examples/hospitals || exit 99
@@ -30,10 +36,10 @@ described() {
 }
 check "the model names its sites and classes" described
 shows_the_table() {
-    sed -n '/^```text/,/^\.\.\./p' "$readme" | sed '1d; $d' >shown && [ -s shown ] && ! grep -vxFf "$work/output" shown &&
+    sed -n '/^\.Bd/,/\.\.\.$/p' "$guide" | sed '1d; $d' >shown && [ -s shown ] && ! grep -vxFf "$work/output" shown &&
         said hof/log "the run is masked"
 }
-check "the run is masked, and ends with the table of the README" shows_the_table
+check "the run is masked, and ends with the table of the guide" shows_the_table
 cd "$work" || exit 99
 
 check "the C program finds the mean" said output "3.000000000 3.000000000 5.000000000"
@@ -48,4 +54,5 @@ quotes_its_files() {
 check "the code in the README is from its examples" quotes_its_files
 links_exist() { grep -o ']([^)]*)' "$readme" | tr -d '])(' | (cd "$SRCDIR" && xargs ls); }
 check "the links of the README lead to files" links_exist
+check "the README has at most 150 lines" [ "$(wc -l <"$readme")" -le 150 ]
 plan

@@ -13,7 +13,7 @@ function decode(html) {
 const entries = sections.map(([page, anchor, title, text]) => ({
     link: `${page}.html#${decode(anchor)}`,
     page: page.replace(/\.(\d)$/, "($1)"),
-    title: decode(title),
+    title: title === "NAME" ? page.replace(/\.\d$/, "") : decode(title),
     text: decode(text),
 }));
 
