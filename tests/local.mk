@@ -36,6 +36,12 @@ check-long: test-programs
 	+@logs=$$($(select_suites) "$(quick)" $(TEST_LOGS)) && logs=$$(printf '%s\n' $(TEST_LOGS) | grep -vxF "$$logs") && \
 		$(make_logs)
 
+# The suites whose result depends most on the compiler, or on the replacements in src/base/os.
+portable = api transports golden base aggregate compress contract_compressors meeting tool transport wire cli
+.PHONY: check-portable
+check-portable: test-programs
+	+@logs=$$($(select_suites) "$(portable)" $(TEST_LOGS)) && $(make_logs)
+
 # The log of a script depends on the programs that the script runs.
 script_logs = $(dist_check_SCRIPTS:.sh=.log)
 if WITH_TOOL

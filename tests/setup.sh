@@ -53,7 +53,7 @@ cat >Makefile <<MAKE
 all test-programs: libcore.la
 libcore.la:
 	echo "build ${PWD##*/}" >>$work/done && touch libcore.la
-check check-abi check-arm64 check-bench check-claims check-launch check-long check-quick check-valgrind: all
+check check-abi check-arm64 check-bench check-claims check-launch check-long check-portable check-quick check-valgrind: all
 	echo "\$@ ${PWD##*/}" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo "$result"
 check-frameworks: all
 	echo "\$@ \$\$FRAMEWORKS" >>$work/done && echo "ok 2 - b # SKIP no GPU" >tests/frameworks.log && echo "$result, 1 skipped"
@@ -92,18 +92,19 @@ try() {
     done=$(LC_ALL=C sort "$work/done" | paste -s -d ,)
 }
 
-others="check clang,check sanitize,check small,check-abi gcc,check-arm64 arm64,check-bench gcc,check-claims gcc,\
-check-launch gcc,check-long gcc,check-quick gcc,check-valgrind gcc,lint"
+others="check sanitize,check small,check-abi gcc,check-arm64 arm64,check-bench gcc,check-claims gcc,check-launch gcc,\
+check-long gcc,check-portable clang,check-quick gcc,check-valgrind gcc,lint"
 try .ci/run
 check "the demo runs without the packages of the tests" "$(cd "$work" && echo demo*)" "demo-came-first"
-check "the tests find a package that was installed after the demo" "$status $last" "0 12 passed, 0 failed"
-check "CI repeats no work" "$done" "build arm64,build clang,build gcc,build sanitize,build small,$others"
+check "the tests find a package that was installed after the demo" "$status $last" "0 8 passed, 0 failed"
+check "CI repeats no work" "$done" "build clang,build gcc,build sanitize,check sanitize,check-abi gcc,check-bench gcc,\
+check-claims gcc,check-long gcc,check-portable clang,check-quick gcc,lint"
 try tools/setup check
 check "check runs the quick suites" "$done: $last" "check-quick gcc: 1 passed, 0 failed"
 check "check shows the line of each suite" "$(echo "$said" | grep -c '^quick: ok   a 1 s 1 tests$')" 1
 touch -t 200001010000 "$work/tree/build/quick.began"
 try env DIES=sanitize tools/setup check-all
-check "check-all runs the quick suites again after a change" "$done" "$others"
+check "check-all runs the quick suites again after a change" "$done" "build arm64,build small,$others"
 check "a check that leaves no result is a failure" "$status $last" "1 11 passed, 1 failed"
 check "without micromamba, check-all reports what it skips" \
     "$(echo "$said" | grep -cE '^== (frameworks|systems|wheels): skipped')" 3
@@ -117,7 +118,7 @@ check "the workflow has each check" "$(sed -n 's/^ *check: \[\(.*\)\]$/\1/p' "$S
     "$(printf '%s\n' ${last##*:} | LC_ALL=C sort | paste -s -d , | sed 's/,/, /g')"
 rm -r "$work/tree/build"
 try tools/setup check-all clang
-check "a check builds only its own folder" "$done: $last" "build clang,check clang: 1 passed, 0 failed"
+check "a check builds only its own folder" "$done: $last" "build clang,check-portable clang: 1 passed, 0 failed"
 try tools/setup check-all small
 check "a check needs no earlier command" "$done: $last" "build gcc,build small,check small: 1 passed, 0 failed"
 

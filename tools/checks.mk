@@ -56,8 +56,10 @@ lint:
 
 # These builds omit the tests with the tag "once", whose result no compiler or sanitizer changes.
 clang sanitize: export CK_EXCLUDE_TAGS = once
-clang sanitize:
+sanitize:
 	$(call suites,$@,check once=)
+clang:
+	$(call suites,$@,check-portable)
 
 # The small build begins with the objects of gcc, and compiles only its own files and those that depend on config.h.
 small: export FULL_BUILD = $(CURDIR)/gcc

@@ -1,4 +1,4 @@
-# The checks of .ci/run, each on its own new Debian system.
+# All checks of tools/setup, each on its own new Debian system.
 name: check
 on:
   push:

@@ -122,7 +122,7 @@ typedef struct {
     p2p_vec g;
     const p2p_layer *layers;
     size_t layer_count;           /* 0: x is one layer */
-    double smoothness, convexity; /* L_i and mu; 0: unknown. step=auto needs L_i */
+    double smoothness, convexity; /* L_i and mu; 0: unknown, see p2popt-methods(7) */
     int game;                     /* 1: g is a monotone operator, as with P2P_PROBLEM_GAME */
     int common_kept;              /* 1: the kept data belong to x_0, so all nodes start with those of one node */
     /** The set or regulariser, as in p2p_problem_vt. x_0 becomes the nearest point of the set. NULL: none. */

@@ -66,7 +66,7 @@ typedef struct {
     p2p_status (*grad)(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
     /** Value at x. NULL: not reported. */
     p2p_status (*value)(void *user, p2p_view x, const size_t *idx, size_t count, double *value);
-    double smoothness, convexity; /* L_i and mu; 0: unknown, step=auto refuses an unknown L */
+    double smoothness, convexity; /* L_i and mu; 0: unknown, see p2popt-methods(7) */
     /**
      * The set, the same at all nodes, in the words of p2popt-problems(7): "simplex", "(box:lo=0,hi=1)", or one for
      * each of any number of layers, "simplex|ball:r=2". NULL: none. The text is not kept. Neighbours with different sets
