@@ -73,6 +73,7 @@ once = \
 	%D%/python.sh \
 	%D%/python-extras.sh \
 	%D%/random.sh \
+	%D%/own/random_problems.sh \
 	%D%/layers.sh \
 	%D%/changed-files.sh \
 	%D%/linking.sh \
@@ -176,6 +177,13 @@ message_digests_SOURCES = %D%/message_digests.c
 message_digests_LDADD = libcore.la
 message_digests_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_engine_hear
 EXTRA_DIST += %D%/messages.txt
+
+# Problems that give no constant, for random_problems.py.
+check_PROGRAMS += own_problem
+own_problem_SOURCES = %D%/own/own_problem.c
+own_problem_LDADD = libcore.la
+%D%/own/random_problems.log: own_problem$(EXEEXT)
+EXTRA_DIST += %D%/own/random_problems.py
 
 # Problems with local variables over failing links. python-extras.sh compares the results with scipy.
 check_PROGRAMS += quadratic_swarm
