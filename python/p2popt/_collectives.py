@@ -35,7 +35,7 @@ class EngineObject:
 class Duals(EngineObject):
     """A vector whose sum over the nodes is 0, also after a failure. `Gossip.laplacian` changes it.
 
-    The engine stores one term for each edge, and drops it if the edge fails.
+    The engine stores one term for each edge, and drops it if the edge stays down for long.
     """
 
     def _open(self, node: Context, name: Any) -> None:
@@ -49,6 +49,14 @@ class Duals(EngineObject):
         result = array_of(lib.p2p_duals_sum(self._engine(), self._handle)).copy()
         result.flags.writeable = False
         return result
+
+    def guess(self, value: ArrayLike) -> None:
+        """Give the value that the vector has at a fixed point, such as -g. Call this in each round.
+
+        A node that has restarted without a checkpoint guesses its missing terms from it. Other nodes ignore it.
+        """
+        array = vector_of("the guess", value, (self._node.dim,), self._node.dtype)
+        lib.p2p_duals_guess(self._engine(), self._handle, 1.0, vector(array))
 
 
 class Collective(EngineObject):

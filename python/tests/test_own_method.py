@@ -28,6 +28,7 @@ class Cold(own.Method, name="py-cold", traits="prox"):
 
     async def round(self, node):
         g = await node.gradient(self.x)
+        self.d.guess(-g)
         y = (
             self.x - self.step * g - self.step * self.d.value
         )  # in the order of C: a quantiser amplifies rounding errors
