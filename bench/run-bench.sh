@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='convergence gossip language link masks peers regression robust strangers torch'
+others='convergence faults gossip language link masks peers regression robust strangers torch'
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
 rows=bench/rows.tsv
@@ -31,6 +31,7 @@ measure() {
         ;;
     convergence) bench/convergence_bench ${quick:+sample:heart} ;;
     engine) bench/engine_bench ${quick:+-s 0.02 -t 1} ./p2popt ${quick:+100} ;;
+    faults) if [ -n "$quick" ]; then bench/fault_bench 6 1 12; else bench/fault_bench 64 3 1000; fi ;;
     gossip) python_bench gossip.py ./p2popt $quick ;;
     gradients) bench/gradient_bench ${quick:+20 5} && { [ -z "$quick" ] || bench/gradient_bench 2; } ;;
     kernels) bench/kernel_bench ${quick:+10000} ;;
