@@ -21,9 +21,9 @@ keep(void *user, int level, size_t site, const char *line)
 
 /* The speedups only save time. */
 static const recipe swarms[] = {
-    { 1, "cold", "qinf:bits=2", "ring", NULL, keep, 1 },
-    { 2, "diana", "qinf:bits=4", "star", NULL, keep, 20 },
-    { 3, "local-sgd", "identity", "complete", NULL, keep, 10 },
+    { 1, "cold", "qinf:bits=2", "ring", NULL, keep, .speedup = 1 },
+    { 2, "diana", "qinf:bits=4", "star", NULL, keep, .speedup = 20 },
+    { 3, "local-sgd", "identity", "complete", NULL, keep, .speedup = 10 },
 };
 
 static tally total;
@@ -45,14 +45,14 @@ static const struct {
     size_t witness;
     const char *line;
 } scenarios[] = {
-    { { FAULT_SLOW_SITE, 1, HOUR, 5 * HOUR }, 0, 1, "the rounds begin" },
-    { { FAULT_PARTITION, 1, HOUR, 6 * MINUTE }, 1, 1, "node 0 is back" },
-    { { FAULT_CRASH, 1, 2 * HOUR, 7 * DAY }, 1, 0, "continues from its state after round" },
-    { { FAULT_CRASH, 1, 0, HOUR }, 0, 1, "waiting for node 0" },
-    { { FAULT_NEW_KEY, 1, HOUR, HOUR }, 1, 1, "its key was removed" },
-    { { FAULT_FULL_DISK, 1, HOUR, 5 * HOUR }, 0, 0, "No space left on device" },
-    { { FAULT_CLOCK, 1, 0, HOUR }, 0, 1, "the rounds begin" },
-    { { FAULT_SLEEP, 1, HOUR, 8 * HOUR }, 1, 1, "node 0 is back" },
+    { { FAULT_SLOW_SITE, 1, HOUR, .seconds = 5 * HOUR }, 0, 1, "the rounds begin" },
+    { { FAULT_PARTITION, 1, HOUR, .seconds = 6 * MINUTE }, 1, 1, "node 0 is back" },
+    { { FAULT_CRASH, 1, 2 * HOUR, .seconds = 7 * DAY }, 1, 0, "continues from its state after round" },
+    { { FAULT_CRASH, 1, 0, .seconds = HOUR }, 0, 1, "waiting for node 0" },
+    { { FAULT_NEW_KEY, 1, HOUR, .seconds = HOUR }, 1, 1, "its key was removed" },
+    { { FAULT_FULL_DISK, 1, HOUR, .seconds = 5 * HOUR }, 0, 0, "No space left on device" },
+    { { FAULT_CLOCK, 1, 0, .seconds = HOUR }, 0, 1, "the rounds begin" },
+    { { FAULT_SLEEP, 1, HOUR, .seconds = 8 * HOUR }, 1, 1, "node 0 is back" },
 };
 
 START_TEST(the_other_sites_continue_and_name_the_missing_one)
@@ -70,7 +70,7 @@ END_TEST
 /* The slow site lags by more than round-timeout. */
 START_TEST(a_robust_swarm_waits_for_a_site_with_a_tenth_of_the_speed)
 {
-    static const recipe robust = { 6, "dgd", "identity", "complete", "sign-flip", keep, 10 };
+    static const recipe robust = { 6, "dgd", "identity", "complete", "sign-flip", keep, .speedup = 10 };
 
     run(&robust, &scenarios[0].fault, 1);
     for (size_t site = 1; site < SITES - 1; site++)
@@ -81,9 +81,9 @@ END_TEST
 /* The restarted site has forgotten that site 7 is quarantined. */
 START_TEST(a_byzantine_site_cannot_hold_back_a_restarted_one)
 {
-    static const recipe robust = { 7, "gd", "identity", "complete", "replay", keep, 1 };
+    static const recipe robust = { 7, "gd", "identity", "complete", "replay", keep, .speedup = 1 };
 
-    run(&robust, &(fault){ FAULT_CRASH, 1 << 3, 105 * MINUTE + _i * 2 * MINUTE, 90 }, 1);
+    run(&robust, &(fault){ FAULT_CRASH, 1 << 3, 105 * MINUTE + _i * 2 * MINUTE, .seconds = 90 }, 1);
     ck_assert_msg(!strstr(logs[0], "node 3 is quarantined"), "%.2000s", logs[0]);
 }
 END_TEST
@@ -91,9 +91,9 @@ END_TEST
 /* Each site has one neighbour in the other half of the cube. The slow half lags, and can confirm no skip. */
 START_TEST(a_sparse_robust_swarm_merges_after_a_partition)
 {
-    static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, 1 };
-    static const fault faults[] = { { FAULT_PARTITION, 0xf0, HOUR, 6 * HOUR },
-                                    { FAULT_SLOW_SITE, 1, HOUR, 6 * HOUR } };
+    static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, .speedup = 1 };
+    static const fault faults[] = { { FAULT_PARTITION, 0xf0, HOUR, .seconds = 6 * HOUR },
+                                    { FAULT_SLOW_SITE, 1, HOUR, .seconds = 6 * HOUR } };
 
     run(&cube, faults, 2);
     for (size_t site = 0; site < SITES - 1; site++) {
@@ -108,9 +108,9 @@ END_TEST
 /* The sites 1, 2 and 4 are the neighbours of site 0. None of them gets a confirmation that the other two edges are down. */
 START_TEST(the_neighbours_name_a_missing_site_of_a_sparse_robust_swarm)
 {
-    static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, 1 };
+    static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, .speedup = 1 };
 
-    run(&cube, &(fault){ FAULT_CRASH, 1, HOUR, HOUR }, 1);
+    run(&cube, &(fault){ FAULT_CRASH, 1, HOUR, .seconds = HOUR }, 1);
     for (size_t site = 1; site <= 4; site *= 2) {
         ck_assert_uint_eq(total.absent[site] & 1, 1);
         ck_logged(site, "; failed: 0");
@@ -122,9 +122,9 @@ END_TEST
 /* Site 0 takes all other sites for failed while it is cut off. */
 START_TEST(a_site_that_was_cut_off_names_no_other_site_as_missing)
 {
-    static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, 1 };
+    static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, .speedup = 1 };
 
-    run(&cube, &(fault){ FAULT_PARTITION, 1, HOUR, HOUR }, 1);
+    run(&cube, &(fault){ FAULT_PARTITION, 1, HOUR, .seconds = HOUR }, 1);
     ck_logged(3, "node 0 was missing");
     for (size_t site = 1; site < SITES - 1; site++)
         for (const char *at = logs[site]; (at = strstr(at, " was missing")) != NULL; at++)
@@ -135,9 +135,9 @@ END_TEST
 /* Site 6 needs both of its honest neighbours to confirm their round, but site 2 returns later. */
 START_TEST(a_site_that_cannot_rejoin_yet_is_not_quarantined)
 {
-    static const recipe cube = { 9, "dgd", "identity", "hypercube", "garbage-bytes", keep, 1 };
-    static const fault faults[] = { { FAULT_CRASH, 1 << 6, HOUR, 2 * HOUR },
-                                    { FAULT_CRASH, 1 << 2, 2 * HOUR, 5 * HOUR } };
+    static const recipe cube = { 9, "dgd", "identity", "hypercube", "garbage-bytes", keep, .speedup = 1 };
+    static const fault faults[] = { { FAULT_CRASH, 1 << 6, HOUR, .seconds = 2 * HOUR },
+                                    { FAULT_CRASH, 1 << 2, 2 * HOUR, .seconds = 5 * HOUR } };
 
     run(&cube, faults, 2);
     ck_assert_msg(!strstr(logs[4], "node 6 is quarantined"), "%.2000s", logs[4]);
@@ -150,7 +150,7 @@ START_TEST(a_link_that_fails_again_and_again_is_quarantined_once)
     fault faults[20];
 
     for (size_t i = 0; i < 20; i++)
-        faults[i] = (fault){ FAULT_CRASH, 1, HOUR + (double)i * 7 * MINUTE, 70 };
+        faults[i] = (fault){ FAULT_CRASH, 1, HOUR + (double)i * 7 * MINUTE, .seconds = 70 };
     run(&swarms[0], faults, 20);
     ck_logged(1, line);
     ck_assert_ptr_null(strstr(strstr(logs[1], line) + 1, line));
@@ -159,8 +159,9 @@ END_TEST
 
 START_TEST(roots_do_not_diverge_while_single_edges_are_down)
 {
-    static const recipe canita = { 5, "canita", "identity", "complete", NULL, keep, 10 };
-    static const fault cuts[] = { { FAULT_CUT, 0x0f, HOUR, 4 * HOUR }, { FAULT_CUT, 0x70, HOUR, 4 * HOUR } };
+    static const recipe canita = { 5, "canita", "identity", "complete", NULL, keep, .speedup = 10 };
+    static const fault cuts[] = { { FAULT_CUT, 0x0f, HOUR, .seconds = 4 * HOUR },
+                                  { FAULT_CUT, 0x70, HOUR, .seconds = 4 * HOUR } };
 
     run(_i ? &canita : &swarms[2], cuts, 2);
 }
@@ -168,10 +169,10 @@ END_TEST
 
 START_TEST(a_duplicate_of_a_state_is_ignored)
 {
-    fault faults[5] = { { FAULT_DUPLICATE, 0xfe, 0, 2 * HOUR } };
+    fault faults[5] = { { FAULT_DUPLICATE, 0xfe, 0, .seconds = 2 * HOUR } };
 
     for (size_t i = 1; i < 5; i++)
-        faults[i] = (fault){ FAULT_CRASH, 1, (double)i * 20 * MINUTE, MINUTE };
+        faults[i] = (fault){ FAULT_CRASH, 1, (double)i * 20 * MINUTE, .seconds = MINUTE };
     run(&swarms[2], faults, 5);
     for (size_t site = 0; site < SITES; site++)
         ck_assert_msg(!strstr(logs[site], "bad message") && !strstr(logs[site], "were lost"), "%.2000s", logs[site]);
@@ -180,7 +181,8 @@ END_TEST
 
 START_TEST(the_swarm_resumes_after_a_full_disk)
 {
-    static const fault faults[] = { { FAULT_FULL_DISK, 1, HOUR, DAY }, { FAULT_BLACKOUT, 0, 4 * HOUR, 0 } };
+    static const fault faults[] = { { FAULT_FULL_DISK, 1, HOUR, .seconds = DAY },
+                                    { FAULT_BLACKOUT, 0, 4 * HOUR, .seconds = 0 } };
 
     run(&swarms[0], faults, 2);
     ck_logged(1, "continues from its state after round 200");

@@ -4,7 +4,6 @@
 #include "invariants.h"
 
 #include <math.h>
-#include <string.h>
 
 enum { IDEAL_ROUNDS = 300 };
 static const double exact = 1e-7;
@@ -118,7 +117,7 @@ live(episode *self)
         (st = await(self, is_connected, 24, "reconnect")) != P2P_OK || (st = converge(self)) != P2P_OK)
         return st;
     self->world.stop = 1;
-    return await(self, has_ended, 4, "stop");
+    return (st = await(self, has_ended, 4, "stop")) == P2P_OK ? invariants_one_model(&self->world) : st;
 }
 
 p2p_status
@@ -134,7 +133,8 @@ episode_run(const recipe *r, const fault *faults, size_t count, tally *total)
         if (st != P2P_OK && r->on_log != NULL)
             invariants_describe(&self.world);
         faults_end();
-        memcpy(total->absent, self.world.absent, sizeof total->absent);
+        for (size_t i = 0; i < SITES; i++)
+            total->absent[i] = self.world.reports[i].absent;
         total->rounds += world_round(&self.world, 0);
         total->seconds += p2pi_sim_now(self.world.network);
     }

@@ -16,23 +16,27 @@ static struct schedule {
     const fault *next, *end;
     double due; /* time of the next change */
     p2p_random random;
-    const fault *of[SITES];       /* NULL: none */
-    double clock[SITES];          /* seconds by which it is ahead */
-    double arrival[SITES][SITES]; /* of the last message that keeps its order */
-    unsigned saved;               /* bit i: site i has a checkpoint */
-    int disk_is_full;             /* for the checkpoint that is being written */
-    char damage[512];             /* why a checkpoint does not read back */
+    const fault *of[SITES];        /* NULL: none */
+    const fault *on[SITES][SITES]; /* of the messages from one site to another; NULL: none */
+    double clock[SITES];           /* seconds by which it is ahead */
+    double arrival[SITES][SITES];  /* of the last message that keeps its order */
+    unsigned saved;                /* bit i: site i has a checkpoint */
+    int disk_is_full;              /* for the checkpoint that is being written */
+    char damage[512];              /* why a checkpoint does not read back */
 } all;
 
-const char *
-fault_name(fault_kind kind)
+void
+faults_print(const fault *list, size_t count)
 {
-    static const char *const names[FAULT_KINDS] = { "loss",      "delay",     "reordering", "duplicates",
-                                                    "partition", "cut",       "crash",      "sleep",
-                                                    "slow site", "slow disk", "full disk",  "wrong clock",
-                                                    "new key",   "blackout" };
+    static const char *const names[FAULT_KINDS] = { "loss",      "delay",     "reordering",  "duplicates",
+                                                    "partition", "cut",       "crash",       "sleep",
+                                                    "slow site", "slow disk", "full disk",   "wrong clock",
+                                                    "new key",   "cut edge",  "one-way cut", "flapping edge",
+                                                    "slow edge", "rare loss", "blackout" };
 
-    return names[kind];
+    for (const fault *f = list; f < list + count; f++)
+        printf("# %9.2f to %.2f: %s at sites 0x%02x, edge %u, period %.2f\n", f->at, f->at + f->seconds,
+               names[f->kind], f->sites, f->edge, f->period);
 }
 
 static double
@@ -65,18 +69,55 @@ hits(uint32_t from, uint32_t to, fault_kind kind)
 }
 
 static int
+is_lost_on_edge(const fault *f, double now)
+{
+    if (f == NULL || f->kind == FAULT_SLOW_EDGE)
+        return 0;
+    if (f->kind == FAULT_RARE_LOSS)
+        return uniform() < 0.01;
+    return f->kind != FAULT_FLAPPING || fmod(now - f->at, f->period) < f->period / 3;
+}
+
+static int
 fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
     const double now = world_now(all.world);
+    const fault *edge = all.on[from][to];
+    const double sent = now + (edge != NULL && edge->kind == FAULT_SLOW_EDGE ? edge->period : 0);
     double *arrival = &all.arrival[from][to];
 
     (void)user, (void)packet;
-    if (has(from, FAULT_CUT) && all.of[from] == all.of[to])
+    if ((has(from, FAULT_CUT) && all.of[from] == all.of[to]) || is_lost_on_edge(edge, now))
         return 0;
-    *arrival = fmax(*arrival + 1e-6, now + (hits(from, to, FAULT_DELAY) ? 4 * MINUTE * uniform() : 0));
+    *arrival = fmax(*arrival + 1e-6, sent + (hits(from, to, FAULT_DELAY) ? 4 * MINUTE * uniform() : 0));
     *delay = *arrival - now + (hits(from, to, FAULT_REORDER) ? 2 * MINUTE * uniform() : 0);
     *delay /= all.world->recipe.speedup;
     return hits(from, to, FAULT_LOSS) ? 0 : 1 + hits(from, to, FAULT_DUPLICATE);
+}
+
+static void
+begin_on_edges(size_t site, const fault *f)
+{
+    const p2p_neighbourhood near = p2p_topology_at(all.world->swarm->layout->topology, site);
+
+    for (size_t i = 0; i < near.degree; i++) {
+        const fault **out = &all.on[site][near.peers[i]], **in = &all.on[near.peers[i]][site];
+
+        if (*out != NULL || *in != NULL || (f->kind != FAULT_RARE_LOSS && i != f->edge % near.degree))
+            continue;
+        *out = f;
+        *in = f->kind != FAULT_ONE_WAY ? f : NULL;
+    }
+}
+
+static void
+end_on_edges(size_t site, double now)
+{
+    for (const fault **f = all.on[site]; f < all.on[site] + SITES; f++)
+        if (*f != NULL && (*f)->at + (*f)->seconds <= now)
+            *f = NULL;
+        else if (*f != NULL)
+            all.due = fmin(all.due, (*f)->at + (*f)->seconds);
 }
 
 /* ---- the disk. The linker redirects the calls of the library (local.mk) */
@@ -183,7 +224,9 @@ begin(const fault *f)
     if (f->kind == FAULT_BLACKOUT)
         return black_out();
     for (size_t i = 0; i < SITES; i++)
-        if (all.of[i] == NULL && (f->sites >> i & 1))
+        if (f->kind >= FAULT_CUT_EDGE && (f->sites >> i & 1))
+            begin_on_edges(i, f);
+        else if (all.of[i] == NULL && (f->sites >> i & 1))
             begin_at(i, f);
     return P2P_OK;
 }
@@ -215,6 +258,8 @@ faults_apply(void)
     while (st == P2P_OK && all.next < all.end && all.next->at <= now)
         st = begin(all.next++);
     all.due = all.next < all.end ? all.next->at : INFINITY;
+    for (size_t i = 0; i < SITES; i++)
+        end_on_edges(i, now);
     for (size_t i = 0; i < SITES && st == P2P_OK; i++)
         if (all.of[i] != NULL && all.of[i]->at + all.of[i]->seconds <= now)
             st = end_at(i);

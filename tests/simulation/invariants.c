@@ -71,7 +71,9 @@ check_edge(edge_end a, edge_end b)
                                                  ((!star || node->rank != 0) && !is_copy(t, b.i, s))))
             return p2p_fail(P2P_EPROTO, "round %u: sites %u and %u hold different references \"%s\"", node->round,
                             node->rank, b.machine->node.rank, s->name);
-        if (s->kind == P2PI_STATE_DUALS && !are_opposite(s->first.dim, entries(s, a.i), entries(t, b.i)))
+        /* The ends of an edge of cold-vi may average over different epochs, and then do not use these means. */
+        if (s->kind == P2PI_STATE_DUALS && strcmp(s->name, "mean-d") != 0 &&
+            !are_opposite(s->first.dim, entries(s, a.i), entries(t, b.i)))
             return p2p_fail(P2P_EPROTO, "round %u: the duals \"%s\" of sites %u and %u do not add up to 0",
                             node->round, s->name, node->rank, b.machine->node.rank);
     }
@@ -195,7 +197,8 @@ check_state(const world *w, const p2pi_machine *m)
         if (s->kind == P2PI_STATE_DUALS && !is_sum_of_edges(node, s))
             return p2p_fail(P2P_EPROTO, "round %u: the dual \"%s\" of site %u is not the sum over its edges",
                             node->round, s->name, node->rank);
-    for (size_t i = 0; i < node->near.degree && st == P2P_OK; i++) {
+    /* With patience, the ends of an edge apply an exchange at different times. */
+    for (size_t i = 0; i < node->near.degree && !node->patient && st == P2P_OK; i++) {
         const p2pi_machine *other = p2pi_sim_run_machine(w->run, node->near.peers[i]);
 
         if (node->near.peers[i] < w->honest && listens(other))
@@ -212,7 +215,7 @@ invariants_check(const world *w, size_t site)
 
     if (m == NULL || site >= w->honest)
         return P2P_OK;
-    if (m->end.reason == P2P_END_FAILED || (m->end.reason != P2P_END_NONE && !w->stop))
+    if (w->recipe.keys == NULL && (m->end.reason == P2P_END_FAILED || (m->end.reason != P2P_END_NONE && !w->stop)))
         return p2p_fail(P2P_EPROTO, "site %zu has ended in round %u: %s", site, m->node.round,
                         p2pi_machine_look(m).message);
     if (!listens(m) || (m->run.waits_since != m->node.now && m->node.graph.changed_at != m->node.now))
@@ -233,6 +236,43 @@ invariants_connected(const world *w)
                 return 0;
     }
     return 1;
+}
+
+/* ---- the results */
+
+static int
+reports_success(const world *w, size_t site)
+{
+    const p2pi_machine *m = p2pi_sim_run_machine(w->run, site);
+
+    return m != NULL && m->end.status == P2P_OK && w->reports[site].end != P2P_END_NONE;
+}
+
+static double
+distance_of(const site_report *a, const site_report *b)
+{
+    return p2p_vec_distance((p2p_view){ a->x, DIM, P2P_F64 }, (p2p_view){ b->x, DIM, P2P_F64 });
+}
+
+/* Robust roots trust no leader, so their models only approach each other. */
+p2p_status
+invariants_one_model(const world *w)
+{
+    for (size_t i = 0; i < w->honest; i++)
+        for (size_t j = 0; j < i; j++) {
+            const p2pi_machine *m = p2pi_sim_run_machine(w->run, i);
+            const site_report *a = &w->reports[i], *b = &w->reports[j];
+
+            if (!reports_success(w, i) || !reports_success(w, j) || !p2pi_engine_traits_of(m->engine)->common ||
+                distance_of(a, b) <= (m->node.tolerated > 0 ? 1e-3 : 0))
+                continue;
+            if (!((a->lacking | b->lacking) & (1u << i | 1u << j)) && !a->is_unsettled && !b->is_unsettled)
+                return p2p_fail(P2P_EPROTO,
+                                "sites %zu and %zu end in the rounds %u and %u with models that differ by %.3g, and "
+                                "neither says why",
+                                j, i, b->round, a->round, distance_of(a, b));
+        }
+    return P2P_OK;
 }
 
 void

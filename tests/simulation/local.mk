@@ -15,10 +15,11 @@ check_masks_CFLAGS = $(unit_cflags)
 check_masks_LDADD = $(unit_ldadd)
 check_masks_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=crypto_stream_chacha20
 simulation_SOURCES = %D%/simulate.c $(world_sources) \
-	%D%/cluster.c %D%/cluster.h %D%/fleet_study.c %D%/model_check.c %D%/model_check.h %D%/program_study.c \
+	%D%/cluster.c %D%/cluster.h %D%/fleet_study.c %D%/link_study.c %D%/link_study.h \
+	%D%/model_check.c %D%/model_check.h %D%/program_study.c \
 	%D%/masked_study.c %D%/random_choice.h %D%/site_tables.c %D%/site_tables.h %D%/table_study.c \
 	apps/p2popt/operate/node_model.c apps/p2popt/run/failed_sites.c apps/p2popt/run/model_output.c \
-	apps/p2popt/common/option_names.c apps/p2popt/run/coefficient_table.c \
+	apps/p2popt/run/game_output.c apps/p2popt/common/option_names.c apps/p2popt/run/coefficient_table.c \
 	apps/p2popt/run/last_model.c apps/p2popt/run/site_shares.c apps/p2popt/common/terminal.c apps/p2popt/run/slow_run.c
 simulation_CPPFLAGS = $(AM_CPPFLAGS) $(tool_cppflags)
 simulation_LDADD = libcore.la $(JANSSON_LIBS)

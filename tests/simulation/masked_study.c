@@ -42,6 +42,7 @@ typedef struct {
     int has_ended;     /* a node has reached the tolerance in this run */
     double calm_from;  /* time at which the network has no more faults */
     double fault_rate; /* until then */
+    unsigned cut;      /* until then, the messages from site i to site j are lost if bit CLUSTER_MAX i + j is set */
     uint8_t sums[SUMS_MAX][crypto_generichash_BYTES];
     double x[FEATURES];
     char violation[256];
@@ -71,13 +72,14 @@ fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
     p2pi_sum_message m;
     p2pi_header h;
 
-    (void)to;
     if (p2pi_header_read(&h, packet->bytes, packet->len) != P2P_OK)
         snprintf(self->violation, sizeof self->violation, "site %u sends a vector", from);
     else if (h.kind == P2PI_SUM &&
              p2pi_sum_message_read(packet->bytes + P2PI_HEADER_BYTES, h.payload, &m) == P2P_OK &&
              m.form == P2PI_SUM_RESULT)
         check_sum(self, from, &m);
+    if (cluster_now(&self->cluster) < self->calm_from && (self->cut >> (CLUSTER_MAX * from + to) & 1))
+        return 0;
     if (below(&self->random, 1) < rate)
         *delay = below(&self->random, 1);
     return below(&self->random, 1) < rate ? 0 : 1 + (below(&self->random, 1) < rate);
@@ -220,6 +222,16 @@ attend(void *user, size_t rank)
 
 /* ---- the runs */
 
+/* One edge, in one direction or in both. */
+static unsigned
+draw_cut(study *self)
+{
+    const size_t count = self->cluster.count, from = (size_t)below(&self->random, (double)count);
+    const size_t to = (from + 1 + (size_t)below(&self->random, (double)count - 1)) % count;
+
+    return 1u << (CLUSTER_MAX * from + to) | (unsigned)below(&self->random, 2) << (CLUSTER_MAX * to + from);
+}
+
 /* At most two sites get a signal, so one site always keeps the sums. */
 static p2p_status
 run_once(study *self, int is_first)
@@ -231,6 +243,7 @@ run_once(study *self, int is_first)
     self->must_reach = 1;
     self->has_ended = 0;
     self->fault_rate = is_first || below(&self->random, 1) < 0.4 ? 0 : below(&self->random, 0.3);
+    self->cut = is_first || below(&self->random, 1) < 0.7 ? 0 : draw_cut(self);
     self->calm_from = now + below(&self->random, 20);
     for (size_t rank = 0; rank < c->count; rank++) {
         remove_checkpoints(&self->sites[rank]);

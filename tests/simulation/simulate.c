@@ -1,13 +1,15 @@
 /*
- * Random episodes, one for each seed from SEED on. Each has a run with faults (world.h) and four studies (cluster.h).
+ * Random episodes, one for each seed from SEED on. Each has a run with faults (world.h) and five studies (link_study.c,
+ * cluster.h).
  * `make simulate` passes these variables of the environment:
  *
  *     SEED      first seed. Default: a new one
  *     EPISODES  number of episodes. A single episode prints its log. Default: no limit
  *     DURATION  seconds after which no further episode begins. Default: 120, or no limit with EPISODES
- *     PART      runs only this part of an episode: faults, tables, programs, fleet or masks
+ *     PART      runs only this part of an episode: faults, links, tables, programs, fleet or masks
  *     METHOD    replaces the drawn method, as "METHOD COMPRESSOR TOPOLOGY"
- *     SPEEDUP   rounds per minute. 40 tries more seeds in the same time, and fewer years. Default: 1
+ *     SPEEDUP   rounds per minute. 60 tries more seeds in the same time, and fewer years. Default: 60, and 1 for
+ *               every 128th seed
  *     COMMIT    name of the sources, for the report of a failure
  *
  * The output is TAP.
@@ -15,6 +17,7 @@
 #include "base/clock.h"
 #include "cluster.h"
 #include "episode.h"
+#include "link_study.h"
 #include "random_choice.h"
 
 #include <limits.h>
@@ -97,7 +100,7 @@ static recipe
 draw_recipe(p2p_random *random, uint64_t seed)
 {
     static char given[3][128];
-    const double kind = below(random, 1), speedup = fmax(1, (double)number("SPEEDUP", 1));
+    const double kind = below(random, 1), speedup = fmax(1, (double)number("SPEEDUP", seed % 128 == 1 ? 1 : 60));
     const char *graph = graphs[kind < 0.7 ? 0 : 1];
     choice c;
 
@@ -112,8 +115,10 @@ draw_recipe(p2p_random *random, uint64_t seed)
     if (kind >= 0.85 && strcmp(c.method, "gd") != 0 && seed % 3 == 0)
         graph = "hypercube";
     if (sscanf(setting("METHOD", ""), "%127s %127s %127s", given[0], given[1], given[2]) == 3)
-        return (recipe){ seed, given[0], given[1], given[2], NULL, NULL, speedup };
-    return (recipe){ seed, c.method, c.compressor, graph, kind < 0.85 ? NULL : PICK(random, attacks), NULL, speedup };
+        return (recipe){ seed, given[0], given[1], given[2], .speedup = speedup };
+    return (recipe){
+        seed, c.method, c.compressor, graph, kind < 0.85 ? NULL : PICK(random, attacks), .speedup = speedup
+    };
 }
 
 /* A fault lasts from 10 seconds to 3 hours. One site never crashes alone, because the clock needs a running site. */
@@ -126,23 +131,17 @@ draw_faults(p2p_random *random, fault *faults)
 
     for (fault *f = faults; f < faults + count; f++, at += below(random, pause)) {
         f->kind = (fault_kind)below(random, FAULT_KINDS - 0.7);
-        f->sites = f->kind == FAULT_PARTITION || f->kind == FAULT_CUT ? (unsigned)below(random, 1 << SITES)
-                                                                      : 1u << (int)below(random, SITES);
+        f->sites = f->kind == FAULT_PARTITION || f->kind == FAULT_CUT || f->kind == FAULT_RARE_LOSS
+                       ? (unsigned)below(random, 1 << SITES)
+                       : 1u << (int)below(random, SITES);
         if (f->kind == FAULT_CRASH || f->kind == FAULT_NEW_KEY)
             f->sites &= ~(1u << spared);
         f->at = at;
         f->seconds = between(random, 10, 3 * HOUR);
+        f->edge = (unsigned)below(random, SITES);
+        f->period = between(random, 30, 30 * MINUTE);
     }
     return count;
-}
-
-static void
-print_log(void *user, int level, size_t site, const char *line)
-{
-    const world *w = user;
-
-    (void)level;
-    printf("# %9.2f site %zu: %s\n", world_now(w), site, line);
 }
 
 static void
@@ -171,9 +170,8 @@ survives_faults(uint64_t seed, int verbose, tally *total)
     fault faults[FAULTS_MAX];
     const size_t count = draw_faults(&random, faults);
 
-    r.on_log = verbose ? print_log : NULL;
-    for (const fault *f = faults; verbose && f < faults + count; f++)
-        printf("# %9.2f to %.2f: %s at sites 0x%02x\n", f->at, f->at + f->seconds, fault_name(f->kind), f->sites);
+    r.on_log = verbose ? world_print_log : NULL;
+    faults_print(faults, verbose ? count : 0);
     if (episode_run(&r, faults, count, total) == P2P_OK)
         return 1;
     print_failure(&r);
@@ -195,7 +193,7 @@ static int
 passes(uint64_t seed, int verbose, tally *total)
 {
     return (!is_chosen("faults") || survives_faults(seed, verbose, total)) &&
-           passes_study("tables", table_study, seed, verbose) &&
+           passes_study("links", link_study, seed, verbose) && passes_study("tables", table_study, seed, verbose) &&
            passes_study("programs", program_study, seed, verbose) &&
            passes_study("fleet", fleet_study, seed, verbose) && passes_study("masks", masked_study, seed, verbose);
 }
@@ -222,9 +220,10 @@ main(void)
     tally total = { 0 };
     int failures = 0;
 
-    if (!is_chosen("faults") && !is_chosen("tables") && !is_chosen("programs") && !is_chosen("fleet") &&
-        !is_chosen("masks")) {
-        fprintf(stderr, "simulate: PART=%s: expected faults, tables, programs, fleet or masks\n", getenv("PART"));
+    if (!is_chosen("faults") && !is_chosen("links") && !is_chosen("tables") && !is_chosen("programs") &&
+        !is_chosen("fleet") && !is_chosen("masks")) {
+        fprintf(stderr, "simulate: PART=%s: expected faults, links, tables, programs, fleet or masks\n",
+                getenv("PART"));
         return 2;
     }
     printf("# make simulate SEED=%llu, commit %s\n", first, setting("COMMIT", "unknown"));

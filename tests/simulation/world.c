@@ -1,11 +1,30 @@
 #include "world.h"
 
 #include <math.h>
+#include <p2popt/local.h>
 #include <p2popt/random.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 enum { CHECKPOINT_EVERY = 50 };
+enum { LAST_ROUNDS = 2 * SITES }; /* in which a common model may not have reached all sites */
+
+/* Each site then has its own x, and their sum must be 0. */
+static int
+is_local(const recipe *r)
+{
+    return strcmp(r->method, "admm") == 0;
+}
+
+static p2p_status
+solve(void *user, const double *w, const double *t, double *x)
+{
+    const struct site_data *data = user;
+
+    for (size_t k = 0; k < DIM; k++)
+        x[k] = (data->curvature[k] * data->centre[k] + w[k] * t[k]) / (data->curvature[k] + w[k]);
+    return P2P_OK;
+}
 
 /* Ridge regression with one row for each entry. Its regulariser gives the curvature 1. */
 static p2p_status
@@ -13,14 +32,33 @@ problem_of(void *user, size_t site, p2p_problem **out)
 {
     struct site_data *data = &((world *)user)->data[site];
     double rows[DIM][DIM] = { { 0 } }, labels[DIM];
+    const p2p_local_vt local = { sizeof local, .dim = DIM, .budgets = DIM, .equalities = DIM, .solve = solve };
     p2p_status st;
 
+    if (is_local(&((world *)user)->recipe))
+        return p2p_problem_local(out, &local, data);
     for (size_t k = 0; k < DIM; k++) {
         rows[k][k] = sqrt(DIM * (data->curvature[k] - 1));
         labels[k] = DIM * data->curvature[k] * data->centre[k] / rows[k][k];
     }
     st = p2p_data_from_dense(&data->rows, DIM, DIM, (double *)rows, labels);
     return st == P2P_OK ? p2p_problem_new(out, "ridge:lambda=1", data->rows, P2P_F64, site, SITES, 1) : st;
+}
+
+static void
+find_optimum(world *self, size_t k)
+{
+    double moment = 0, weights = 0, centres = 0, slopes = 0;
+
+    for (const struct site_data *data = self->data; data < self->data + SITES; data++) {
+        moment += data->curvature[k] * data->centre[k];
+        weights += data->curvature[k];
+        centres += data->centre[k];
+        slopes += 1 / data->curvature[k];
+    }
+    for (struct site_data *data = self->data; data < self->data + SITES; data++)
+        data->optimum[k] =
+            is_local(&self->recipe) ? data->centre[k] - centres / slopes / data->curvature[k] : moment / weights;
 }
 
 /* A robust aggregator finds the exact optimum only if all honest sites have the same one. */
@@ -30,25 +68,22 @@ draw_data(world *self)
     p2p_random random = p2p_random_open(self->recipe.seed, 0, 0, P2P_STREAM_DATA);
 
     for (size_t k = 0; k < DIM; k++) {
-        double sum = 0, weights = 0;
-
         for (struct site_data *data = self->data; data < self->data + SITES; data++) {
             double u[2];
 
             p2p_random_uniform(&random, 2, u);
             data->curvature[k] = 2 - u[0];
             data->centre[k] = self->honest < SITES && data > self->data ? self->data->centre[k] : 4 * u[1];
-            sum += data->curvature[k] * data->centre[k];
-            weights += data->curvature[k];
         }
-        self->optimum[k] = sum / weights;
+        find_optimum(self, k);
     }
 }
 
 static int
 has_sums(const recipe *r)
 {
-    return r->attack == NULL && (strcmp(r->method, "cold") == 0 || strcmp(r->method, "choco") == 0);
+    return r->attack == NULL && r->keys == NULL &&
+           (strcmp(r->method, "cold") == 0 || strcmp(r->method, "choco") == 0);
 }
 
 static p2p_status
@@ -62,7 +97,6 @@ describe(world *self)
         { "topology", r->topology },
         { "seed", seed },
         { "state", r->seed % 2 == 1 && has_sums(r) ? "sum" : "auto" },
-        { "aggregator", r->attack != NULL ? "trimmed-mean:f=1" : "mean" },
         { "rounds", "1000000" },
         { "search", r->seed % 4 == 0 ? "yes" : "no" }, /* it costs more time than the rounds */
         { "round-timeout", timeout },
@@ -78,6 +112,10 @@ describe(world *self)
     snprintf(seed, sizeof seed, "%llu", (unsigned long long)r->seed);
     for (size_t i = 0; i < sizeof keys / sizeof *keys && st == P2P_OK; i++)
         st = p2p_swarm_set(self->swarm, keys[i][0], keys[i][1]);
+    if (st == P2P_OK && r->attack != NULL)
+        st = p2p_swarm_set(self->swarm, "aggregator", "trimmed-mean:f=1");
+    for (const char *const *key = r->keys; key != NULL && *key != NULL && st == P2P_OK; key += 2)
+        st = p2p_swarm_set(self->swarm, key[0], key[1]);
     for (size_t i = 0; i < SITES && st == P2P_OK; i++)
         st = p2p_swarm_add(self->swarm, NULL, NULL);
     return st;
@@ -94,11 +132,21 @@ make_folder(world *self, p2p_node_config *config)
 static void
 on_report(void *user, const p2p_report *report)
 {
-    unsigned *absent = &((world *)user)->absent[report->rank];
+    site_report *r = &((world *)user)->reports[report->rank];
 
-    *absent = 0;
-    for (size_t k = 0; k < report->absence_count; k++)
-        *absent |= 1u << report->absences[k].rank;
+    *r = (site_report){ .end = report->end, .round = report->round };
+    for (size_t k = 0; k < DIM; k++)
+        r->x[k] = p2p_vec_get(report->x, k);
+    for (const p2p_absence *a = report->absences; a < report->absences + report->absence_count; a++) {
+        const uint32_t changed = a->until != P2P_STILL_ABSENT ? a->until : a->from;
+        const int is_recent = changed + LAST_ROUNDS >= report->round;
+
+        r->absent |= 1u << a->rank;
+        r->lacking |= (unsigned)(is_recent || a->until == P2P_STILL_ABSENT) << a->rank;
+        r->is_unsettled |= is_recent;
+    }
+    for (size_t k = 0; k < report->unconfirmed_count; k++)
+        r->lacking |= 1u << report->unconfirmed[k];
 }
 
 p2p_status
@@ -112,7 +160,7 @@ world_open(world *self, const recipe *r, int ideal)
 
     *self = (world){ .recipe = *r, .honest = SITES - (r->attack != NULL) };
     draw_data(self);
-    if ((st = describe(self)) != P2P_OK || (!ideal && (st = make_folder(self, &config)) != P2P_OK))
+    if ((st = describe(self)) != P2P_OK || (!ideal && r->keys == NULL && (st = make_folder(self, &config)) != P2P_OK))
         return st;
     config.swarm = self->swarm;
     if (r->attack != NULL && !ideal) {
@@ -146,15 +194,34 @@ world_error(const world *self)
     double error = 0;
 
     for (size_t i = 0; i < self->honest; i++) {
-        const p2p_view x = p2pi_machine_solution(p2pi_sim_run_machine(self->run, i));
+        const p2pi_machine *machine = p2pi_sim_run_machine(self->run, i);
+        const p2p_view x = machine != NULL ? p2pi_machine_solution(machine) : (p2p_view){ 0 };
 
         for (size_t k = 0; k < DIM; k++) {
-            const double distance = x.data != NULL ? fabs(p2p_vec_get(x, k) - self->optimum[k]) : NAN;
+            const double distance = x.data != NULL ? fabs(p2p_vec_get(x, k) - self->data[i].optimum[k]) : NAN;
 
             error = isnan(distance) ? INFINITY : fmax(error, distance);
         }
     }
     return error;
+}
+
+double
+world_gap(const world *self, const double *x)
+{
+    double gap = 0;
+
+    for (const struct site_data *data = self->data; data < self->data + SITES; data++)
+        for (size_t k = 0; k < DIM; k++)
+            gap += data->curvature[k] * pow(x[k] - data->optimum[k], 2) / (2 * SITES);
+    return gap;
+}
+
+void
+world_print_log(void *user, int level, size_t site, const char *line)
+{
+    (void)level;
+    printf("# %9.2f site %zu: %s\n", world_now(user), site, line);
 }
 
 uint32_t

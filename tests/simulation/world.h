@@ -6,6 +6,7 @@
  *     faults.c      failures of networks, computers and disks
  *     invariants.c  conditions that hold after every event
  *     episode.c     a run with faults, and the check of its result
+ *     link_study.c  a run of any method over bad links, which ends by itself
  */
 #ifndef WORLD_H
 #define WORLD_H
@@ -21,7 +22,19 @@ typedef struct {
     const char *attack; /* of the last site, against trimmed-mean:f=1; NULL: all sites are honest */
     p2p_log_fn *on_log; /* gets the world as `user`; may be NULL */
     double speedup;     /* divides all times and timeouts that the sites see. Rounds then have fewer ticks */
+    /* NULL, or names and values of more keys in turn. The run then ends by itself, and writes no checkpoints. */
+    const char *const *keys;
 } recipe;
+
+/** The last report of a site. */
+typedef struct {
+    p2p_end end;
+    uint32_t round;
+    double x[DIM];
+    unsigned absent;  /* bit i: site i has been absent */
+    unsigned lacking; /* bit i: site i was absent in the last rounds, or a notice says that it was missing */
+    int is_unsettled; /* a site has failed or returned in the last rounds */
+} site_report;
 
 typedef struct {
     recipe recipe;
@@ -33,10 +46,10 @@ typedef struct {
     char attack[128];
     struct site_data {
         double curvature[DIM], centre[DIM]; /* f_i(x) = sum_k curvature_k (x_k - centre_k)^2 / 2 */
+        double optimum[DIM];
         p2p_data *rows;
     } data[SITES];
-    double optimum[DIM];
-    unsigned absent[SITES]; /* by site: bit i is set if its last report names an absence of site i */
+    site_report reports[SITES];
     volatile int stop;
 } world;
 
@@ -46,8 +59,12 @@ void world_close(world *self);
 
 /** Seconds since the start, as if there were no speedup. */
 double world_now(const world *self);
-/** Maximum distance of an entry of an honest site from the optimum. None of these sites may be down. */
+/** Maximum distance of an entry of an honest site from the optimum. Infinite while one of them is down. */
 double world_error(const world *self);
+/** f(x) - f* of all sites. */
+double world_gap(const world *self, const double *x);
+/** An `on_log` for recipes. It prints a comment of TAP. */
+p2p_log_fn world_print_log;
 /** Round of a site; 0 while it is down. */
 uint32_t world_round(const world *self, size_t site);
 
