@@ -158,7 +158,7 @@ write_unmasked(FILE *out, const p2pi_site *site, const char *why)
             "  the smoothness and the convexity of its loss\n"
             "  in each of at most %lld rounds: the vectors of the method %s, such as models, gradients or Hessians\n"
             "  its loss, its gradient in checks of the tolerance, and its loss and accuracy in the status\n",
-            why, most_rounds(v, P2PI_CHECKED_ROUNDS), v->method.s);
+            why, most_rounds(v, p2pi_checked_rounds(v)), v->method.s);
     write_validation(out, site);
     fputs("A neighbour may compute rows of this site from these numbers.\n", out);
 }

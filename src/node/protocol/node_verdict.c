@@ -100,7 +100,7 @@ p2pi_verdict_prepare(p2pi_machine *self)
         return P2P_OK;
     }
     if (self->rule.is_exact && has_own_limit(self)) {
-        set_limit(self, P2PI_CHECKED_ROUNDS);
+        set_limit(self, p2pi_checked_rounds(self->node.values));
         flags |= P2PI_CHECKS_GIVE_UP;
     }
     self->optimality = p2pi_optimality_new(&self->node, self->outbox, self->loaded->problem, flags);

@@ -286,8 +286,8 @@ p2pi_recording_save(p2pi_machine *self)
 {
     copies c;
 
-    if (!p2pi_checkpoints_due(self->checkpoints, self->end.reason) || self->run.activity > P2PI_RESTORING ||
-        p2pi_optimality_repeats(self->optimality))
+    if (!p2pi_checkpoints_due(self->checkpoints, self->end.reason, p2pi_patience_lag(self->patience)) ||
+        self->run.activity > P2PI_RESTORING || p2pi_optimality_repeats(self->optimality))
         return;
     list_all(self, self->checkpoints, &c);
     p2pi_checkpoints_save(self->checkpoints, is_whole(self));

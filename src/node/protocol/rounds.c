@@ -450,7 +450,7 @@ reach_round(p2pi_machine *self)
         self->run.hops = 0;
         if (self->option_changes != NULL)
             p2pi_option_changes_apply(self->option_changes);
-        if (!p2pi_patience_is_behind(self->patience))
+        if (p2pi_patience_lag(self->patience) == 0)
             return 1;
         leave_out_round(self);
     }

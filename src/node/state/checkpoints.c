@@ -186,13 +186,13 @@ is_periodic(const p2pi_checkpoints *self)
 }
 
 int
-p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end)
+p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag)
 {
     if (self != NULL && end == P2P_END_FAILED && self->last > 0)
         advise(self);
     if (self == NULL || end == P2P_END_FAILED || self->node->round == self->last)
         return 0;
-    return end != P2P_END_NONE || is_periodic(self);
+    return end != P2P_END_NONE || (is_periodic(self) && lag < self->every);
 }
 
 static void

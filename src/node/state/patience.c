@@ -114,8 +114,8 @@ p2pi_patience_catch_up(p2pi_patience *self, uint32_t round)
         self->next = round;
 }
 
-int
-p2pi_patience_is_behind(const p2pi_patience *self)
+uint32_t
+p2pi_patience_lag(const p2pi_patience *self)
 {
-    return self->node->round < self->next;
+    return self->next > self->node->round ? self->next - self->node->round : 0;
 }

@@ -31,7 +31,7 @@ double p2pi_patience_deadline(const p2pi_patience *self);
 
 /** Leave out the rounds before this one. Without patience, do nothing. */
 void p2pi_patience_catch_up(p2pi_patience *self, uint32_t round);
-/** Returns 1 if the node leaves out its current round. */
-int p2pi_patience_is_behind(const p2pi_patience *self);
+/** Returns the number of rounds that the node leaves out, from its current round on. */
+uint32_t p2pi_patience_lag(const p2pi_patience *self);
 
 #endif
