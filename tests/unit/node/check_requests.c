@@ -401,13 +401,23 @@ START_TEST(a_mean_of_too_few_nodes_ends_with_a_warning)
 }
 END_TEST
 
+static int
+lose_every_third_mean(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    unsigned *count = user;
+    p2pi_header h;
+
+    (void)from, (void)to, (void)delay;
+    return p2pi_header_read(&h, packet->bytes, packet->len) != P2P_OK || h.kind != P2PI_MEAN || ++*count % 3 != 0;
+}
+
 START_TEST(lost_contributions_are_repeated)
 {
-    describe(N, KEYS("patience=auto", "topology=ring"));
-    loss = 0.01;
-    open_run();
-    until(0, 20);
-    for (int k = 0; k < 30; k++)
+    static unsigned count;
+
+    begin(KEYS(_i ? "patience=auto" : "patience=never", "topology=ring"));
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), lose_every_third_mean, &count);
+    for (int k = 0; k < 10; k++)
         expect_mean(N, 1, k, 55.0 / 6);
 }
 END_TEST
@@ -507,7 +517,7 @@ requests_suite(void)
     tcase_add_loop_test(tc, means_reach_all_nodes, 0, KINDS);
     tcase_add_test(tc, a_mean_does_not_wait_for_one_silent_node);
     tcase_add_test(tc, a_mean_of_too_few_nodes_ends_with_a_warning);
-    tcase_add_test(tc, lost_contributions_are_repeated);
+    tcase_add_loop_test(tc, lost_contributions_are_repeated, 0, 2);
     tcase_add_loop_test(tc, all_of_it_works_on_sockets, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
