@@ -203,4 +203,5 @@ static const p2p_option owned_options[] = {
 };
 
 P2PI_METHOD(compressed_scaffnew, owned, up, "compressed-scaffnew", "scaffnew in which only s workers send each entry",
-            "arXiv:2210.13277", owned_options, .start = owned_start, P2PI_STAGES(stages), .compressor = "auto");
+            "arXiv:2210.13277", owned_options, .traits = P2P_METHOD_EXACT, .start = owned_start, P2PI_STAGES(stages),
+            .compressor = "auto");

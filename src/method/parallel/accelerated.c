@@ -178,7 +178,7 @@ adiana_plus_start(void *instance, p2p_context *m)
 }
 
 P2PI_COMPOSED(adiana_plus, accelerated, "adiana+", "adiana with smoothness-aware compression", "arXiv:2106.03524",
-              plus_options, 0, NULL);
+              plus_options, P2P_METHOD_EXACT, NULL);
 
 /* ---- canita */
 

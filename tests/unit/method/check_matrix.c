@@ -171,7 +171,9 @@ simulate(run *r, const char *compressor)
     ck_ok(p2p_swarm_set(config.swarm, "method", r->row->method->entry.name));
     ck_ok(p2p_swarm_set(config.swarm, "compressor", compressor));
     ck_ok(p2p_swarm_set(config.swarm, "topology", r->row->topology));
-    set_number(config.swarm, "tolerance", r->row->tolerance);
+    /* The tolerance of a game limits its relative residual, which is below its error. */
+    set_number(config.swarm, "tolerance",
+               r->row->tolerance / (p2p_problem_flags(r->row->t.problems[0]) & P2P_PROBLEM_GAME ? 100 : 1));
     set_number(config.swarm, "report-every", EVERY);
     set_number(config.swarm, "rounds", EVERY * LOOKS * BLOCKS_MAX + 1);
     for (size_t i = 0; i < r->row->t.n; i++)

@@ -102,6 +102,8 @@ START_TEST(defaults_and_values)
     ck_ok(p2p_swarm_new(&s));
     ck_assert_str_eq(p2p_swarm_get(s, "method"), "cold");
     ck_assert_str_eq(p2p_swarm_get(s, "dtype"), "f64");
+    ck_assert_str_eq(p2p_swarm_get(s, "tolerance"), "auto");
+    ck_ok(p2p_swarm_set(s, "rounds", "5"));
     ck_assert_str_eq(p2p_swarm_get(s, "tolerance"), "0");
     ck_assert_ptr_null(p2p_swarm_get(s, "methd"));
     ck_ok(p2p_swarm_set(s, "tolerance", "1e-10"));
