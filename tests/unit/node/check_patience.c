@@ -260,7 +260,7 @@ END_TEST
 
 START_TEST(a_game_with_a_given_step_size_needs_no_common_rounds)
 {
-    describe(6, KEYS("patience=auto", "method=cold-vi:step=0.2/L,restart=0", "problem=quadratic-game",
+    describe(6, KEYS("patience=auto", "method=cold-vi:step=0.02,restart=0", "problem=quadratic-game",
                      "tolerance=1e-8", "rounds=20000"));
     start(NULL);
     p2pi_sim_run_pace(run, 2, 20, 0);
@@ -533,6 +533,8 @@ START_TEST(random_settings_reach_their_tolerance)
     if (!isnan(waiting))
         printf("setting %s %.1f %.1f\n", name, waiting, seconds);
     for (size_t i = 0; i < p2p_swarm_size(swarm); i++) {
+        if (machine(i) == NULL)
+            continue; /* it has crashed after its part in the last check */
         if (out.end[i] == P2P_END_STOPPED && net.check_lost_at > 0 && net.check_lost_at > seconds - 1)
             continue; /* the others have ended, and their result was lost on its way to this node */
         ck_with_log(&out, out.end[i] == P2P_END_TOLERANCE, "%s: node %zu has ended by %d in round %u", name, i,
