@@ -163,6 +163,8 @@ move(p2pi_measured_vi *self, p2p_context *m)
 
     if (distance > 0 && step * change > limit * distance)
         step = limit * distance / change;
+    if (!p2p_is_auto(m->step)) /* the program has set it during the run */
+        step = fmin(step, m->step / pow(p2p_vec_norminf(p2p_view_of(self->weights.root)), 2));
     self->step = (float)fmax(step, LEAST_STEP);
     p2p_vec_combine3(self->next, 2, f, -1, last, 1, p2p_duals_sum(m, self->d));
     p2p_vec_axpy(self->next, self->options.gossip, p2p_view_of(self->s));
@@ -215,9 +217,6 @@ send_round(void *instance, p2p_context *m)
     p2pi_measured_vi *self = instance;
     p2p_status st = P2P_OK;
 
-    if (!p2p_is_auto(m->step))
-        p2p_warn(m, "method \"%s\" measures its step sizes, so a new step has no effect; start it with a step",
-                 m->setting->method);
     if (m->pass == 0) {
         find_phase(self, m);
         p2p_vec_copy(self->at_x, p2p_view_of(m->g));
