@@ -8,7 +8,8 @@ The objectives are those of the classes with the same names in sklearn.linear_mo
     shard: rule that divides the rows, such as "by-label"; see p2popt-data(7).
     max_iter: maximum number of rounds.
     tol: bound on f - f* that ends the run, with f the objective per sample. A regression multiplies it by the
-        variance of y. A ConvergenceWarning reports a miss.
+        variance of y. Without a bound, a relative residual ends it; see p2popt-verdict(7). A ConvergenceWarning
+        reports a miss.
     random_state: seed of random compressors and graphs.
 
 `fit` sets coef_, intercept_, n_iter_ (rounds), bits_ (payload per node) and verdict_ (a `p2popt.Verdict`). Its errors

@@ -96,7 +96,8 @@ def test_a_comparison_can_be_copied(clone):
 
 def test_the_results_of_nodes_can_be_copied(clone):
     verdict = p2popt.solve(X, Y, "ridge", rounds=1).verdict
-    for result in p2popt.LocalResult(np.ones(1), "rounds", 1, 0, 2, 3, verdict), p2popt.Report(*range(9), (1,)):
+    local = p2popt.LocalResult(np.ones(1), "rounds", 1, 0, 2, 3, verdict, np.ones(1), np.ones(2))
+    for result in local, p2popt.Report(*range(11), (1,)):
         assert repr(clone(result)) == repr(result)
 
 

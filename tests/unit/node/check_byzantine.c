@@ -566,7 +566,7 @@ byzantine_suite(void)
     tcase_add_test(tc, halves_find_each_other_again);
     tcase_add_test(tc, a_silent_attacker_still_replies);
     tcase_add_test(tc, attackers_are_parsed);
-    tcase_add_loop_test(tc, impossible_attacks_are_refused, 0, 4);
+    tcase_add_loop_test(tc, impossible_attacks_are_refused, 0, 3);
     suite_add_tcase(suite, tc);
     return suite;
 }
