@@ -35,14 +35,21 @@ typedef struct {
     size_t count;
 } advice_search;
 
-/* A method for averages accepts every problem, and ignores it. Some methods accept an aggregator that cannot protect them. */
+/*
+ * Some methods start, but are poor advice: those for averages ignore the problem, those for games minimise slowly, and
+ * others accept an aggregator that cannot protect them.
+ */
 static int
 is_useful(const advice_search *self, const p2p_method *method)
 {
+    const unsigned kind = p2p_problem_flags(self->problem);
+
     for (size_t i = 0; i < self->count; i++)
         if (self->found[i] == method)
             return 0;
-    if ((method->traits & P2P_METHOD_CONSENSUS) && !(p2p_problem_flags(self->problem) & P2P_PROBLEM_ZERO))
+    if ((method->traits & P2P_METHOD_CONSENSUS) && !(kind & P2P_PROBLEM_ZERO))
+        return 0;
+    if ((method->traits & (P2P_METHOD_GAMES | P2P_METHOD_ROBUST)) == P2P_METHOD_GAMES && !(kind & P2P_PROBLEM_GAME))
         return 0;
     if ((self->swarm->values.aggregator.traits & P2P_SPEC_ROBUST) && !(method->traits & P2P_METHOD_ROBUST))
         return 0;
