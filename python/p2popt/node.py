@@ -148,7 +148,7 @@ class Node:
             gradient is the decrease of x. The method then needs step=1.
         layers: name and shape of each consecutive piece of x. Default: x is one layer.
         formats: "f16" or "bf16" for the layers that the program stores in 16 bits. They are sent in this format.
-        smoothness: Lipschitz constant L of the gradient, which step=auto needs. 0: unknown.
+        smoothness: Lipschitz constant L of the gradient. 0: unknown, so the nodes measure it.
         convexity: constant mu of strong convexity. 0: unknown.
         game: g is a monotone operator instead of a gradient; see p2popt-games(7).
         set: set or regulariser of p2popt-problems(7), such as "simplex", or one for each layer: "simplex|none".

@@ -58,7 +58,9 @@ flags_of_problem(p2p_problem *problem)
         return flags | convex;
     if (traits & P2PI_PROBLEM_SMOOTH)
         return flags | convex | P2PI_IF_SMOOTH;
-    return flags | (has & P2P_PROBLEM_NETWORK ? P2PI_IF_NETWORK : 0);
+    if (has & P2P_PROBLEM_NETWORK)
+        return flags | P2PI_IF_NETWORK;
+    return has & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_UPDATES) ? flags : flags | P2PI_IF_CONVEX;
 }
 
 /* If no mu holds everywhere, as with an intercept, the Hessian at 0 gives an estimate. */

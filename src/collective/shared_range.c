@@ -10,8 +10,8 @@ enum { LOOK = 64 };
 p2p_status
 p2pi_shared_range_start(p2pi_shared_range *self, p2pi_comm *comm)
 {
-    static const char *const names[] = { "s", "s_round", "overloads", "doublings" };
-    double *const numbers[] = { &self->s, &self->round, &self->seen, &self->doublings };
+    static const char *const names[] = { "s", "s_round", "overloads", "doublings", "lag" };
+    double *const numbers[] = { &self->s, &self->round, &self->seen, &self->doublings, &self->lag };
     p2p_status st = P2P_OK;
 
     for (size_t i = 0; i < sizeof names / sizeof *names && st == P2P_OK; i++)
@@ -39,22 +39,25 @@ p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer)
     transfer->doublings = (unsigned)self->doublings;
 }
 
-/* A single entry that lags behind makes its dual variable grow, so an adapting range grows until all entries follow. */
+/*
+ * A single entry that lags behind makes its dual variable grow, so an adapting range grows until all entries follow. A range
+ * that widens begins to adapt when LOOK rounds in a row had such an entry.
+ */
 void
 p2pi_shared_range_watch(p2pi_shared_range *self, const p2pi_comm *comm, char *warning, size_t cap)
 {
     const int adapts = self->adapts || self->local || comm->group.changed || self->doublings > 0;
-    const double entries = (adapts ? 1 : LOOK) * (double)comm->shape.dim;
+    const double entries = LOOK * (double)comm->shape.dim;
     const double outside = (double)comm->hop.counts.overloads - self->seen;
 
-    if (!adapts && (comm->group.round + 1) % LOOK != 0)
+    if (!adapts && !self->widens && (comm->group.round + 1) % LOOK != 0)
         return;
     self->seen += outside;
-    if (outside <= (adapts ? 0 : entries / 4))
-        return;
-    if (adapts || self->widens)
-        self->doublings = fmin(P2PI_DOUBLINGS_MAX, self->doublings + 1);
-    else if (warning[0] == '\0')
+    self->lag = outside > 0 ? self->lag + 1 : 0;
+    if (adapts || self->widens) {
+        if (self->lag >= (adapts ? 1 : LOOK))
+            self->doublings = fmin(P2PI_DOUBLINGS_MAX, self->doublings + 1);
+    } else if (outside > entries / 4 && warning[0] == '\0')
         p2pi_print(warning, cap,
                    "method \"%s\": %.0f of %.0f entries of the last %d rounds were outside the quantiser's range: "
                    "the references cannot follow; raise decay (now %.6g) or scale",

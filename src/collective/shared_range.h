@@ -25,6 +25,7 @@ typedef struct {
     double s, round;  /* s_k and k */
     double seen;      /* entries outside the range so far */
     double doublings; /* of this node's range */
+    double lag;       /* successive rounds with an entry outside the range */
 } p2pi_shared_range;
 
 /** Register the state. */

@@ -1,6 +1,7 @@
 # What every method needs: its table and list, automatic parameters.
 libcore_la_SOURCES += \
 	%D%/automatic.c %D%/automatic.h \
+	%D%/first_step.c %D%/first_step.h \
 	%D%/method_steps.c %D%/method_steps.h \
 	%D%/restart.c %D%/restart.h \
 	%D%/method_family.h %D%/method_registry.c %D%/method_tables.h %D%/methods.def
@@ -31,6 +32,8 @@ libcore_la_SOURCES += \
 	%D%/gossip/gradient_tracking.c \
 	%D%/gossip/lead.c \
 	%D%/gossip/nids.c \
+	%D%/gossip/measured_mu.c %D%/gossip/measured_mu.h \
+	%D%/gossip/measured_step.c %D%/gossip/measured_step.h \
 	%D%/gossip/msda.c \
 	%D%/gossip/opapc.c \
 	%D%/gossip/robust.c \

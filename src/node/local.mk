@@ -62,6 +62,7 @@ libcore_la_SOURCES += \
 	%D%/protocol/components.h \
 	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/engine_setup.c %D%/protocol/engine_setup.h \
+	%D%/protocol/estimating.c %D%/protocol/estimating.h \
 	%D%/protocol/holding.c %D%/protocol/holding.h \
 	%D%/protocol/machine.h \
 	%D%/protocol/masked_mode.c %D%/protocol/masked_mode.h \

@@ -212,7 +212,6 @@ def main(folder, seed=1):
         (newton_tracking, "topk", dict(k=4, gossip=0.5)),
         (acold, "identity", dict(gossip=0.6, dual=0.6, mu=0.002)),
         (acold, "topk-l1", dict(gossip=0.3, dual=0.15, mu=0.002, k=2, l1=0.05)),
-        (acold, "unknown-mu", dict(gossip=0.7, dual=0.7, mu=0)),
     ]:
         for kind in "ring", "random", "complete":
             c = case(method, kind, options, rng)

@@ -7,12 +7,17 @@
  *     d_i <- d_i + (dual / step) s_i              the paper has dual = gossip
  *     x_i <- prox_{step r}(y_i - gossip s_i)
  *
- * Dyna-COLD compresses in a shrinking range: C = scale_k Q(. / scale_k), with scale_{k+1} = decay scale_k.
+ * Dyna-COLD compresses in a shrinking range: C = scale_k Q(. / scale_k), with scale_{k+1} = decay scale_k. If mu or L
+ * is unknown, so is a good decay. Each message then has the least range that holds y_j - e_j.
+ *
+ * If L is unknown, each node measures its own step size (measured_step.h). It then sends prox_{step r}(y_j) instead of y_j,
+ * as PDFP does (Chen, Huang, Zhang, Inverse Problems 29(2), 2013), and an edge has the larger step size of its ends.
  *
  * Source: Zhang, You, Xie, "Innovation compression for communication-efficient distributed optimization with linear
  * convergence", IEEE TAC 68(11), 2023, arXiv:2105.06697.
  */
 #include "method/gossip/gossiping.h"
+#include "method/gossip/measured_step.h"
 
 #include <math.h>
 
@@ -22,29 +27,49 @@ typedef struct {
     double decay, scale; /* of the range */
     p2p_collective *e;
     p2p_duals *d;
+    p2pi_measured_step step;
+    int measures_scale; /* `initial` sets the scale */
 } cold;
 
 /* ---- a round */
+
+static p2p_status
+send_after_prox(const cold *self, p2p_context *m)
+{
+    const float tag = p2pi_step_tag(m, 1);
+    p2p_status st;
+
+    p2p_vec_copy(self->step.trial, p2p_view_of(m->g));
+    p2p_tag(m, self->e, &tag);
+    st = p2p_prox(m, m->step, self->step.trial);
+    return st == P2P_OK ? p2p_send(m, self->e, p2p_view_of(self->step.trial)) : st;
+}
 
 /* y takes the place of the gradient. */
 static p2p_status
 send_y(void *instance, p2p_context *m)
 {
-    const cold *self = instance;
+    cold *self = instance;
+    const p2p_status st = p2pi_measured_step_update(&self->step, m, p2p_view_of(m->x));
 
+    if (st != P2P_OK)
+        return st;
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -m->step, p2p_duals_sum(m, self->d));
-    m->dual_gain = self->dual / m->step;
-    return p2p_send(m, self->e, p2p_view_of(m->g));
+    m->dual_gain = p2pi_step_is_measured(&self->step) ? self->dual : self->dual / m->step;
+    return p2pi_step_is_measured(&self->step) ? send_after_prox(self, m) : p2p_send(m, self->e, p2p_view_of(m->g));
 }
 
+/* The weights of measured step sizes contain 1 / step. */
 static p2p_status
 update_d_and_x(void *instance, p2p_context *m)
 {
-    const cold *self = instance;
+    cold *self = instance;
     const p2p_view y = p2p_view_of(m->g);
-    const p2p_status st = p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -self->gossip, m->x);
+    const double gossip = p2pi_step_is_measured(&self->step) ? self->gossip * m->step : self->gossip;
+    const p2p_status st = p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -gossip, m->x);
 
+    p2pi_measured_step_hear(&self->step, m, self->e, 0);
     return st == P2P_OK ? p2p_prox(m, m->step, m->x) : st;
 }
 
@@ -107,21 +132,21 @@ choose_gains(cold *self, p2p_context *m, p2pi_tamed *c)
     return P2P_OK;
 }
 
+static int
+knows_rate(const cold *self, const p2p_context *m)
+{
+    return m->setting->convexity > 0 && !p2pi_step_is_measured(&self->step);
+}
+
+/* With a robust aggregator, nodes may have different L and mu. They need the same decay, and adapt their ranges. */
 static p2p_status
 choose_decay(cold *self, p2p_context *m)
 {
-    const double mu = m->setting->convexity;
-
-    /* With a robust aggregator, nodes may have different L and mu. They need the same decay, and adapt their ranges. */
-    if (m->setting->robust) {
+    if (m->setting->robust || !knows_rate(self, m)) {
         self->decay = 0.99;
         return P2P_OK;
     }
-    if (!(mu > 0))
-        return p2p_fail(P2P_EINVAL,
-                        "method \"dyna-cold\": decay=auto needs the strong convexity mu, which the problem "
-                        "does not give; give a decay: 0.99 for quick problems, 0.997 for others");
-    self->decay = 1 - 0.7 * fmin(0.1, fmin(m->step * mu, self->dual * m->setting->gap));
+    self->decay = 1 - 0.7 * fmin(0.1, fmin(m->step * m->setting->convexity, self->dual * m->setting->gap));
     return p2pi_need_figures(m, "decay");
 }
 
@@ -130,47 +155,59 @@ choose_decay(cold *self, p2p_context *m)
 static p2p_status
 start(cold *self, p2p_context *m, unsigned flags)
 {
+    p2p_collective_config e = { .size = sizeof e, .name = "e", .memory = P2P_REFERENCE, .rate = 1, .gain = 1 };
     p2p_status st = p2pi_check_gains(m, self->gossip, self->dual);
 
-    if (st != P2P_OK || (st = p2pi_open_references(m, "e", 1, flags, &self->e)) != P2P_OK)
+    e.tags = (size_t)p2pi_step_is_measured(&self->step);
+    e.flags = flags | (e.tags > 0 ? P2P_WEIGHTED : P2P_BY_RULE);
+    if (st != P2P_OK || (st = p2p_open(m, &self->e, &e)) != P2P_OK)
         return st;
     return p2p_duals_new(m, "d", &self->d);
 }
 
 static p2p_status
-start_with_range(cold *self, p2p_context *m)
+cold_start(void *instance, p2p_context *m)
 {
-    const unsigned flags = p2p_is_auto(self->decay) ? P2P_WIDENS : 0; /* the rate of the formula is an estimate */
+    cold *self = instance;
+    p2pi_tamed c;
     p2p_status st;
 
-    p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? 0.1 : self->gossip);
-    p2pi_if_auto(&self->gossip, fmax(0.2, self->dual));
+    if ((st = choose_gains(self, m, &c)) != P2P_OK ||
+        (st = p2pi_measured_step_start(&self->step, m, &self->common, step_factor(self, m->setting, c.loss), 2)) !=
+            P2P_OK)
+        return st;
+    if (p2pi_step_is_measured(&self->step))
+        return start(self, m, c.flags);
+    m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    return start(self, m, c.flags | P2P_SUM_ONLY);
+}
+
+static p2p_status
+start_with_decay(cold *self, p2p_context *m)
+{
+    p2p_status st;
+
+    self->measures_scale = p2p_is_auto(self->scale);
     if ((p2p_is_auto(self->decay) && (st = choose_decay(self, m)) != P2P_OK) ||
-        (st = start(self, m, flags)) != P2P_OK ||
-        (p2p_is_auto(self->scale) && (st = p2p_agree_max(m, &self->scale)) != P2P_OK))
+        (st = start(self, m, P2P_WIDENS)) != P2P_OK ||
+        (self->measures_scale && (st = p2p_agree_max(m, &self->scale)) != P2P_OK))
         return st;
     return p2p_range(m, self->e, &self->scale, self->decay);
 }
 
 static p2p_status
-cold_start(void *self, p2p_context *m)
+dyna_cold_start(void *instance, p2p_context *m)
 {
-    p2pi_tamed c;
-    p2p_status st;
+    cold *self = instance;
+    const p2p_status st = p2pi_measured_step_start(&self->step, m, &self->common, 1, 2);
 
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    if ((st = choose_gains(self, m, &c)) != P2P_OK ||
-        (st = p2p_auto_step(m, step_factor(self, m->setting, c.loss), 2)) != P2P_OK)
+    if (st != P2P_OK)
         return st;
-    return start(self, m, c.flags | P2P_SUM_ONLY);
-}
-
-static p2p_status
-dyna_cold_start(void *self, p2p_context *m)
-{
-    p2p_status st = p2p_auto_step(m, 1, 2);
-
-    return st == P2P_OK ? start_with_range(self, m) : st;
+    p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? 0.1 : self->gossip);
+    p2pi_if_auto(&self->gossip, fmax(0.2, self->dual));
+    if (p2p_is_auto(self->decay) && p2p_is_auto(self->scale) && !m->setting->robust && !knows_rate(self, m))
+        return start(self, m, P2P_OWN_RANGE);
+    return start_with_decay(self, m);
 }
 
 static p2p_view
@@ -178,9 +215,10 @@ initial_point(void *instance, p2p_context *m)
 {
     cold *self = instance;
 
-    if (p2p_is_auto(self->scale))
-        m->draw = P2P_ALL_SAMPLES;
-    return p2p_is_auto(self->scale) ? p2p_view_of(m->x) : p2p_nothing;
+    if (p2pi_step_is_measured(&self->step) || !self->measures_scale)
+        return p2pi_measured_step_point(&self->step, m);
+    m->draw = P2P_ALL_SAMPLES;
+    return p2p_view_of(m->x);
 }
 
 /* The first range is the maximum of `scale` over the nodes. */
@@ -188,9 +226,14 @@ static void
 initial(void *instance, p2p_context *m)
 {
     cold *self = instance;
+    double step = m->step;
 
-    if (p2p_is_auto(self->scale))
-        self->scale = 2 * fmax(p2p_vec_norminf(p2p_view_of(m->x)), m->step * p2p_vec_norminf(p2p_view_of(m->g)));
+    if (p2pi_step_is_measured(&self->step)) {
+        p2pi_measured_step_initial(&self->step, m);
+        step = 10 * self->step.first.step;
+    }
+    if (self->measures_scale)
+        self->scale = 2 * fmax(p2p_vec_norminf(p2p_view_of(m->x)), step * p2p_vec_norminf(p2p_view_of(m->g)));
 }
 
 /* ---- the tables */

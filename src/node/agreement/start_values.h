@@ -12,7 +12,7 @@
 #include "search/factors.h"
 
 /**
- * Numbers of phase 0: L, -mu, 1 if a node does not know its L, p2pi_problem_diagonal, the number of the run, and the
+ * Numbers of phase 0: L, -mu, whether they are known, p2pi_problem_diagonal, the number of the run, and the
  * factors of the automatic parameters, which the root of the tree chooses. The digest of x_0 and its negative
  * follow, or zeros for the x_0 of a built-in problem. Their maxima add up to 0 only if all x_0 are equal.
  */
@@ -25,6 +25,9 @@ enum {
     P2PI_AGREED_FACTORS,
     P2PI_AGREED_DIGEST = P2PI_AGREED_FACTORS + P2PI_FACTORS_MAX
 };
+
+/** The values of P2PI_AGREED_UNKNOWN. P2PI_ESTIMATED: L or mu of some node is an estimate. */
+enum { P2PI_GIVEN, P2PI_ESTIMATED, P2PI_L_UNKNOWN };
 
 typedef struct p2pi_start_values p2pi_start_values;
 

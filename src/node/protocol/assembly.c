@@ -5,6 +5,7 @@
 #include "base/sized.h"
 #include "node/membership/fingerprint.h"
 #include "node/protocol/engine_setup.h"
+#include "node/protocol/estimating.h"
 #include "node/protocol/message_kinds.h"
 #include "node/protocol/recording.h"
 #include "problem/problems.h"
@@ -213,6 +214,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_means_free(self->means);
     p2pi_attachments_free(self->attachments);
     p2pi_sums_free(self->sums);
+    p2pi_estimator_destroy(&self->estimate.running);
     p2pi_tables_free(self->tables);
     p2pi_role_destroy(&self->given.role);
     p2pi_hostile_link_clear(&self->given.hostile);
@@ -224,37 +226,15 @@ p2pi_machine_destroy(p2pi_machine **out)
 
 /* ---- before the start */
 
-/* The rehearsal must not call the program. It uses x_0 = 0 instead of the start of a callback problem. */
-static p2p_status
-make_test_engine(p2pi_machine *self, double smoothness, double convexity)
-{
-    void *zeros;
-    p2p_status st;
-
-    if (self->setup.start.data != NULL || p2pi_problem_is_built_in(self->loaded->problem))
-        return p2pi_engine_setup_try(self, smoothness, convexity);
-    if ((zeros = calloc(self->node.dim, p2p_dtype_size(self->node.type))) == NULL)
-        return p2p_fail(P2P_ENOMEM, "node %u: no memory for %zu entries", self->node.rank, self->node.dim);
-    self->setup.start = (p2p_vec){ zeros, self->node.dim, self->node.type };
-    self->loaded->problem->muted = 1;
-    st = p2pi_engine_setup_try(self, smoothness, convexity);
-    self->loaded->problem->muted = 0;
-    self->setup.start.data = NULL;
-    free(zeros);
-    return st;
-}
-
 p2p_status
 p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
 {
-    double smoothness, convexity;
     p2p_status st;
 
     *limits = (p2pi_link_limits){ P2PI_OPEN_LONGEST, P2PI_OPEN_BURST, 1 };
     if (self->loaded->problem == NULL)
         return P2P_OK;
-    if ((st = p2p_problem_constants(self->loaded->problem, &smoothness, &convexity)) == P2P_OK &&
-        (st = make_test_engine(self, smoothness, convexity)) == P2P_OK)
+    if ((st = p2pi_estimating_rehearse(self)) == P2P_OK)
         *limits = (p2pi_link_limits){ p2pi_machine_longest(self), p2pi_engine_traits_of(self->engine)->messages, 0 };
     p2pi_engine_setup_discard(self);
     return st;

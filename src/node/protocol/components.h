@@ -61,6 +61,7 @@
 #include "node/state/wait_clock.h"
 #include "node/state/work_clock.h"
 #include "node/tables/tables.h"
+#include "search/estimator.h"
 
 typedef enum {
     P2PI_BETWEEN,   /* two rounds */
@@ -150,6 +151,13 @@ struct p2pi_machine {
         p2pi_wait of[P2PI_WAITS], address;
         int has_named_slowest;
     } waits;
+    struct { /* estimating.c */
+        int is_rehearsed, has_begun;
+        unsigned wanted;         /* the constants that need an estimate */
+        p2pi_estimator *running; /* NULL unless it waits for gradients of the program */
+        size_t awaited;          /* layers of the gradient */
+        double smoothness, convexity;
+    } estimate;
     size_t join_from;     /* starting.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
     uint32_t absent_from; /* starting.c: round from which that neighbour has missed this node */
     int missed_start;     /* starting.c: the swarm has begun its rounds without this node */

@@ -103,7 +103,7 @@ configure(const p2pi_machine *self, const p2pi_description *v, const double *con
         .aggregator = v->aggregator.traits & P2P_SPEC_ROBUST ? v->aggregator.s : NULL,
         .channel = v->channel.traits & P2P_SPEC_NOISY ? v->channel.s : NULL,
         .batch = { (size_t)v->batch, (int)v->shuffle },
-        .smoothness = constants[P2PI_AGREED_UNKNOWN] > 0 ? 0 : constants[P2PI_AGREED_L],
+        .smoothness = constants[P2PI_AGREED_UNKNOWN] > P2PI_ESTIMATED ? 0 : constants[P2PI_AGREED_L],
         .convexity = -constants[P2PI_AGREED_MU],
         .weights = self->loaded->weights.by_rule ? self->loaded->weights.of : NULL,
         .few_owners = few_owners(self, v),

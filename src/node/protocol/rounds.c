@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
+#include "node/protocol/estimating.h"
 #include "node/protocol/node_verdict.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
@@ -485,7 +486,9 @@ p2pi_rounds_waits(const p2pi_machine *self)
 int
 p2pi_machine_ready(const p2pi_machine *self)
 {
-    if (self->node.phase != P2PI_RUNNING || self->rule.reported < self->rule.awaited)
+    if (self->node.phase != P2PI_RUNNING)
+        return p2pi_estimating_is_ready(self);
+    if (self->rule.reported < self->rule.awaited)
         return 0;
     switch (self->run.activity) {
     case P2PI_LISTENING:
@@ -504,6 +507,8 @@ void
 p2pi_machine_step(p2pi_machine *self, double now)
 {
     self->node.now = now;
+    if (p2pi_estimating_is_ready(self))
+        p2pi_estimating_ask(self);
     if (!p2pi_machine_ready(self))
         return;
     if (isnan(self->run.began))
@@ -552,6 +557,7 @@ void
 p2pi_machine_gradient(p2pi_machine *self, size_t layer)
 {
     self->run.point.data = NULL;
+    p2pi_estimating_gradient(self, layer);
     if (p2pi_machine_checks(self))
         p2pi_verdict_gradient(self, layer);
     else if (self->node.phase == P2PI_RUNNING)

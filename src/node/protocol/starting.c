@@ -4,6 +4,7 @@
 #include "base/spec.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/engine_setup.h"
+#include "node/protocol/estimating.h"
 #include "node/protocol/node_verdict.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/rounds.h"
@@ -37,12 +38,13 @@ curvature_of(const p2pi_machine *self, double *smoothness, double *convexity)
 static p2p_status
 own_constants(p2pi_machine *self, p2pi_numbers *out)
 {
-    double smoothness = 0, convexity = 0;
+    double smoothness = 0, convexity = 0, unknown;
     p2p_status st = p2pi_tables_bind(self->tables, self->checkpoints);
 
     if (st == P2P_OK)
         st = curvature_of(self, &smoothness, &convexity);
-    *out = (p2pi_numbers){ P2PI_AGREED_DIGEST, { smoothness, -convexity, smoothness > 0 ? 0 : 1 } };
+    unknown = p2pi_estimating_fill(self, &smoothness, &convexity);
+    *out = (p2pi_numbers){ P2PI_AGREED_DIGEST, { smoothness, -convexity, unknown } };
     out->values[P2PI_AGREED_DIAGONAL] = self->loaded->weights.factor * p2pi_problem_diagonal(self->loaded->problem);
     out->values[P2PI_AGREED_RUN] = self->node.run.number;
     if (st == P2P_OK && (!isfinite(smoothness) || !isfinite(convexity)))
@@ -165,11 +167,14 @@ begin(p2pi_machine *self, int joining)
         p2pi_optimality_reset(self->optimality);
     }
     p2pi_model_transfer_clear(self->model_transfer);
+    p2pi_estimating_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values,
+                        p2pi_tree_is_root(&self->node) ? 1 : 2);
     p2pi_rounds_start(self, joining);
     p2pi_start_model_serve(self);
     return P2P_OK;
 }
 
+/* The search would use up the margin of an estimated L. */
 static p2p_status
 report_numbers(p2pi_machine *self)
 {
@@ -178,7 +183,8 @@ report_numbers(p2pi_machine *self)
     p2p_status st = p2pi_start_values_report(self->start_values, &total);
 
     if (st != P2P_OK || total.count == 0 ||
-        (searches && (st = p2pi_engine_setup_search(self, total.values)) != P2P_OK))
+        (searches && total.values[P2PI_AGREED_UNKNOWN] != P2PI_ESTIMATED &&
+         (st = p2pi_engine_setup_search(self, total.values)) != P2P_OK))
         return st;
     p2pi_start_values_conclude(self->start_values, &total);
     return P2P_OK;
@@ -277,11 +283,11 @@ join(p2pi_machine *self)
     return st == P2P_OK ? begin(self, 1) : st;
 }
 
-/* The summaries before the rounds can change the problem. */
+/* The summaries before the rounds can change the problem, and its constants may need an estimate. */
 static int
 has_final_problem(p2pi_machine *self)
 {
-    return self->loaded->problem != NULL && p2pi_summaries_before_rounds(self);
+    return self->loaded->problem != NULL && p2pi_summaries_before_rounds(self) && p2pi_estimating_advance(self);
 }
 
 /* A node can rejoin a swarm that has removed a member. If no neighbour is in its rounds, it would wait in vain. */

@@ -9,6 +9,7 @@ Suite *papers_suite(void);
 Suite *parts_suite(void);
 Suite *accelerated_suite(void);
 Suite *acold_suite(void);
+Suite *measured_suite(void);
 Suite *parameters_suite(void);
 Suite *movement_suite(void);
 Suite *prox_suite(void);
@@ -20,10 +21,10 @@ Suite *cohorts_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { allreduce_suite(), channel_suite(),     cohorts_suite(),    byz_ef21_suite(),
-                        ef21_sgdm_suite(), engine_suite(),      filters_suite(),    papers_suite(),
-                        parts_suite(),     accelerated_suite(), parameters_suite(), movement_suite(),
-                        prox_suite(),      search_suite(),      storage_suite(),    acold_suite() };
+    Suite *suites[] = { allreduce_suite(),  channel_suite(),  cohorts_suite(), byz_ef21_suite(), ef21_sgdm_suite(),
+                        engine_suite(),     filters_suite(),  papers_suite(),  parts_suite(),    accelerated_suite(),
+                        parameters_suite(), movement_suite(), prox_suite(),    search_suite(),   storage_suite(),
+                        acold_suite(),      measured_suite() };
 
     return run_suites(sizeof suites / sizeof suites[0], suites);
 }

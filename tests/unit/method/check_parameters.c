@@ -93,11 +93,10 @@ START_TEST(unknown_constants_are_asked_for)
     t.convexity = 0;
     ck_ok(trial_start(&t, "cold", "topk:k=2"));
     ck_assert_double_eq_tol(1 / t.smoothness, 0.1001, 1e-3);
-    ck_fails(trial_start(&t, "dyna-cold", "binary"), P2P_EINVAL, "decay=auto needs the strong convexity mu");
     ck_ok(trial_start(&t, "dyna-cold:decay=0.99", "binary"));
     t.smoothness = 0;
-    ck_fails(trial_start(&t, "cold", "topk:k=2"), P2P_EINVAL,
-             "method \"cold\": step=auto needs the smoothness constant L");
+    ck_fails(trial_start(&t, "nids", "identity"), P2P_EINVAL,
+             "method \"nids\": step=auto needs the smoothness constant L");
     ck_ok(trial_start(&t, "cold:step=0.1", "topk:k=2"));
     memset(&t.figures, 0, sizeof t.figures);
     ck_fails(trial_start(&t, "cold:step=0.1", "topk:k=2"), P2P_EINVAL, "gossip=auto needs the spectral gap of W");
@@ -236,9 +235,8 @@ START_TEST(a_bold_second_step_gets_a_warning)
 END_TEST
 
 /* A decay that is too fast freezes the estimates: no explosion, but the count shows it and the node says so. */
-START_TEST(frozen_estimates_get_a_warning)
+START_TEST(a_range_that_is_too_small_widens_or_gets_a_warning)
 {
-    const char *warning;
     uint64_t overloads;
 
     ck_ok(trial_start(&t, "dyna-cold:step=1/L,gossip=0.3,dual=0.3,scale=1,decay=0.93", "binary"));
@@ -248,12 +246,12 @@ START_TEST(frozen_estimates_get_a_warning)
     ck_assert_uint_lt(overloads, 192 * 20 / 10);
 
     ck_ok(trial_start(&t, "dyna-cold:step=1/L,gossip=0.3,dual=0.3,scale=1,decay=0.7", "binary"));
+    trial_reach(&t, 1e-9, 3000);
+    ck_assert_ptr_null(p2pi_engine_warning(t.swarm.engines[0]));
+
+    ck_ok(trial_start(&t, "dyna-cold-vi:step=0.1/L,scale=1,decay=0.7", "binary"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 192));
-    ck_assert_uint_gt(p2pi_engine_counts(t.swarm.engines[0]).overloads, 192 * 20 / 2);
-    warning = p2pi_engine_warning(t.swarm.engines[0]);
-    ck_assert_ptr_nonnull(warning);
-    ck_assert_ptr_nonnull(strstr(warning, "raise decay (now 0.7) or scale"));
-    ck_assert_double_gt(lockstep_error(&t.swarm, t.optimum), 0.1);
+    ck_assert_ptr_nonnull(strstr(p2pi_engine_warning(t.swarm.engines[0]), "raise decay (now 0.7) or scale"));
 }
 END_TEST
 
@@ -360,7 +358,7 @@ parameters_suite(void)
     tcase_add_loop_test(tc, gradients_that_fail_end_the_round, 0, 2);
     tcase_add_test(tc, bold_steps_get_a_warning);
     tcase_add_test(tc, a_bold_second_step_gets_a_warning);
-    tcase_add_test(tc, frozen_estimates_get_a_warning);
+    tcase_add_test(tc, a_range_that_is_too_small_widens_or_gets_a_warning);
     tcase_add_test(tc, starting_points_are_checked);
     tcase_add_loop_test(tc, large_compression_errors_do_not_diverge, 0, 6);
     tcase_add_loop_test(tc, error_feedback_refuses_a_large_variance, 0, 4);

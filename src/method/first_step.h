@@ -1,0 +1,29 @@
+/*
+ * The search for a first step size t, in any units and without messages. The caller tries the points
+ * x(t) = prox_{t r}(x_0 - t g_0), and the search finds the t that changes the gradient by a tenth. On a quadratic, this is
+ * a tenth of the inverse curvature. A longer trial could overflow if the curvature grows, as that of exp(x).
+ */
+#ifndef P2PI_FIRST_STEP_H
+#define P2PI_FIRST_STEP_H
+
+#include <p2popt/vector.h>
+
+typedef struct {
+    double step;      /* the next trial, and then the result; 0: the gradient is constant, or x_0 is optimal */
+    double curvature; /* |g(t) - g_0| / |x(t) - x_0| of the last trial */
+    int random;       /* two gradients at x_0 have differed, so there is no result */
+    int trials;
+    double low, high; /* t is between them; 0: not yet known */
+    double speed;     /* the largest |x(t) - x_0| / t, which is |g_0| without a prox */
+    double moved;     /* |x(low) - x_0| */
+} p2pi_first_step;
+
+/** The first trial is so short that it repeats x_0. The caller should draw another minibatch for it. */
+void p2pi_first_step_begin(p2pi_first_step *self);
+/** Use the gradient g at the point x of a trial. Returns 1 if another trial follows. */
+int p2pi_first_step_next(p2pi_first_step *self, p2p_view x_0, p2p_view g_0, p2p_view x, p2p_view g);
+
+/** Returns |x - y|, or 0 if it is below `roundings` rounding errors of x. */
+double p2pi_resolved_distance(p2p_view x, p2p_view y, double roundings);
+
+#endif

@@ -1,0 +1,30 @@
+/*
+ * Estimates of L and mu for a method that needs constants which the problem does not give. They use about 160 gradients of
+ * one node and no messages. The caller computes the gradients, so they may come from a program.
+ *
+ * L is 1.5 times the largest |g - g'| / |x - x'| that three searches find: a power iteration at x_0, a gradient descent on
+ * f_i, and a power iteration at its end. The descent finds a curvature that grows, as that of a Poisson regression. mu is
+ * the least curvature along the descent, and at least L / 10000. A game has no descent. Neither number is a bound.
+ */
+#ifndef P2PI_ESTIMATOR_H
+#define P2PI_ESTIMATOR_H
+
+#include <p2popt/problem.h>
+
+typedef struct p2pi_estimator p2pi_estimator;
+
+/** The problem is borrowed, and only its set and its flags are used. x_0 is copied. P2P_ENOMEM. */
+p2p_status p2pi_estimator_new(p2pi_estimator **out, p2p_problem *problem, p2p_view x_0);
+void p2pi_estimator_destroy(p2pi_estimator **self);
+
+/** Returns the point of the next gradient, and sets its minibatch. The last point is x_0. No data: the search has ended. */
+p2p_view p2pi_estimator_point(const p2pi_estimator *self, uint32_t *draw);
+/** Use the gradient at that point. Errors of the prox. */
+p2p_status p2pi_estimator_use(p2pi_estimator *self, p2p_view g);
+/** Compute all gradients by the problem, and use them. Errors of the problem. */
+p2p_status p2pi_estimator_run(p2pi_estimator *self);
+
+/** Get the estimates. They are 0 if the gradient is 0 everywhere. Returns 0 if the gradients are random. */
+int p2pi_estimator_result(const p2pi_estimator *self, double *smoothness, double *convexity);
+
+#endif

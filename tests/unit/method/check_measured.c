@@ -1,0 +1,361 @@
+/*
+ * cold, acold and dyna-cold without L and mu. MEASURED=N runs N random problems instead of a sample, and prints the rounds.
+ */
+#include "trial.h"
+
+#include <math.h>
+#include <p2popt/random.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+Suite *measured_suite(void);
+
+enum { DIM = 6, ROWS = 48, NODES = 8, LIMIT = 20000 };
+enum { SQUARES, LOGISTIC, POISSON, PSEUDO_HUBER, QUARTIC, LOSSES, LINEAR };
+enum { FREE, L1, ORTHANT, PROXES, BOX };
+
+static const char *const methods[][2] = { { "cold", "qinf:bits=4" },
+                                          { "acold", "qinf:bits=4" },
+                                          { "dyna-cold", "binary" } };
+
+/* A regression with an intercept. A linear term at node 0 makes a chosen point the optimum. */
+static struct {
+    int loss, prox;
+    double x_unit, f_unit;
+    double a[ROWS][DIM], b[ROWS], linear[DIM], optimum[DIM], lambda;
+    size_t first[NODES + 1]; /* rows of the nodes */
+    double noise;            /* is added to the gradients, with changing signs */
+} model;
+
+static trial t;
+
+static double
+slope(double z, double b)
+{
+    const double r = z - b;
+
+    switch (model.loss) {
+    case LOGISTIC:
+        return 1 / (1 + exp(-z)) - b;
+    case POISSON:
+        return exp(z) - b;
+    case PSEUDO_HUBER:
+        return r / sqrt(1 + r * r);
+    case QUARTIC:
+        return r * r * r;
+    default:
+        return model.loss == LINEAR ? b : r;
+    }
+}
+
+static void
+add_gradient(size_t first, size_t end, const double *x, double *g)
+{
+    for (size_t r = first; r < end; r++) {
+        double z = 0;
+
+        for (size_t k = 0; k < DIM; k++)
+            z += model.a[r][k] * x[k];
+        z = slope(z, model.b[r]) / ROWS;
+        for (size_t k = 0; k < DIM; k++)
+            g[k] += z * model.a[r][k];
+    }
+}
+
+/* With the orthant, f has no gradient outside of it. */
+static p2p_status
+gradient(void *user, p2p_view at, const size_t *samples, size_t count, p2p_vec out)
+{
+    const size_t *rows = user;
+    double x[DIM], g[DIM];
+
+    (void)samples, (void)count;
+    for (size_t k = 0; k < DIM; k++) {
+        x[k] = p2p_vec_get(at, k) / model.x_unit;
+        g[k] = (rows == model.first ? model.linear[k] : 0) + (model.noise = -model.noise);
+        if (model.prox == ORTHANT && x[k] < -1e-6)
+            return p2p_fail(P2P_EUSER, "a gradient outside of the set");
+    }
+    model.noise *= 1.1;
+    add_gradient(rows[0], rows[1], x, g);
+    for (size_t k = 0; k < DIM; k++)
+        p2p_vec_set(out, k, g[k] * (double)t.n * model.f_unit / model.x_unit);
+    return P2P_OK;
+}
+
+static p2p_status
+shrink(void *user, double step, p2p_vec x)
+{
+    (void)user;
+    for (size_t k = 0; k < DIM; k++) {
+        const double v = p2p_vec_get(p2p_view_of(x), k);
+
+        p2p_vec_set(x, k, copysign(fmax(0, fabs(v) - step * model.lambda * model.f_unit / model.x_unit), v));
+    }
+    return P2P_OK;
+}
+
+static double
+uniform(p2p_random *random)
+{
+    double u;
+
+    p2p_random_uniform(random, 1, &u);
+    return u;
+}
+
+/* From x = 0 to the optimum, the curvature grows by up to e^10 with POISSON, and falls by up to 1e5 with QUARTIC. */
+static void
+draw_model(uint64_t seed, int loss, int prox)
+{
+    p2p_random random = p2p_random_open(seed, 0, 0, 0);
+    const double size = loss == LOGISTIC || loss == POISSON ? 0.7 : pow(100, uniform(&random));
+    double g[DIM] = { 0 };
+
+    memset(&model, 0, sizeof model);
+    model.loss = loss, model.prox = prox, model.x_unit = model.f_unit = 1, model.lambda = prox == L1 ? 0.05 : 0;
+    for (size_t k = 0; k < DIM; k++)
+        model.optimum[k] = prox != FREE && k % 3 == 2 ? 0 : size * (uniform(&random) + 0.1);
+    model.optimum[0] += loss == POISSON ? 10 * uniform(&random) : 0;
+    for (size_t r = 0; r < ROWS; r++) {
+        double z = uniform(&random) - 0.5;
+
+        for (size_t k = 0; k < DIM; k++)
+            z += model.optimum[k] *
+                 (model.a[r][k] = k == 0 ? 1 : (2 * uniform(&random) - 1 + (double)r / ROWS) / sqrt((double)k));
+        model.b[r] = loss == POISSON ? exp(z) : z;
+        if (loss == LOGISTIC)
+            model.b[r] = uniform(&random) < 1 / (1 + exp(-z));
+    }
+    add_gradient(0, ROWS, model.optimum, g);
+    for (size_t k = 0; k < DIM; k++)
+        model.linear[k] = -g[k] + (model.optimum[k] > 0 ? -model.lambda : 0.02);
+}
+
+/* The shards grow with the square of the rank, so the first nodes of a large swarm have no rows. */
+static void
+open_swarm(const char *topology, size_t nodes, p2p_dtype type)
+{
+    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    static const char *const sets[] = { [ORTHANT] = "orthant", [BOX] = "(box:lo=-1,hi=1)" };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &layer,
+                                   .layer_count = 1,
+                                   .grad = gradient,
+                                   .set = sets[model.prox],
+                                   .prox = model.prox == L1 ? shrink : NULL };
+
+    trial_close(&t);
+    t = (trial){ .n = nodes, .d = DIM, .seed = 7 };
+    ck_ok(p2p_topology_new(&t.topology, topology, NULL, nodes, 1));
+    ck_ok(p2p_topology_measure(t.topology, &t.figures));
+    for (size_t i = 0; i < nodes; i++) {
+        model.first[i + 1] = ROWS * (i + 1) * (i + 1) / (nodes * nodes);
+        ck_ok(p2p_problem_callback(&t.problems[i], &table, &model.first[i], type));
+    }
+}
+
+static void
+start(int method, double x_unit, double f_unit)
+{
+    model.x_unit = x_unit, model.f_unit = f_unit;
+    for (size_t k = 0; k < DIM; k++)
+        t.optimum[k] = model.optimum[k] * x_unit;
+    ck_ok(trial_start(&t, methods[method][0], methods[method][1]));
+}
+
+static void
+close_trial(void)
+{
+    trial_close(&t);
+}
+
+/* ---- the problems of a program */
+
+START_TEST(random_problems_are_solved)
+{
+    static const char *const topologies[] = { "ring", "star", "complete", "path" };
+    const int method = getenv("MEASURED") != NULL ? 1 : _i / LOSSES % 3;
+    p2p_random random = p2p_random_open((uint64_t)_i, 1, 0, 0);
+    const size_t nodes = 3 + (size_t)(uniform(&random) * (method == 1 ? 6 : 2));
+    const double x_unit = pow(10, 12 * uniform(&random) - 6), f_unit = pow(10, 12 * uniform(&random) - 6);
+    uint32_t rounds;
+
+    draw_model((uint64_t)_i, _i % LOSSES, _i % PROXES);
+    open_swarm(topologies[_i % 4], nodes, P2P_F64);
+    start(method, x_unit, f_unit);
+    rounds = trial_reach(&t, 1e-7, LIMIT);
+    if (getenv("MEASURED") != NULL)
+        printf("# problem %d: %u rounds\n", _i, (unsigned)rounds);
+}
+END_TEST
+
+START_TEST(units_do_not_matter)
+{
+    static const double units[][2] = { { 1e-6, 1e6 }, { 1e6, 1e-6 }, { 3e-4, 1.0 / 3600 } };
+    double rounds;
+
+    draw_model(1, _i / 3 ? POISSON : LOGISTIC, _i / 3 ? FREE : L1);
+    open_swarm("ring", 3, P2P_F64);
+    start(_i % 3, 1, 1);
+    rounds = trial_reach(&t, 1e-6, LIMIT);
+    for (size_t i = 0; i < 3; i++) {
+        start(_i % 3, units[i][0], units[i][1]);
+        ck_assert_double_eq_tol(trial_reach(&t, 1e-6, LIMIT) / rounds, 1, 0.2);
+    }
+}
+END_TEST
+
+/* Rounding errors are no curvature. */
+START_TEST(floats_reach_their_precision_and_stay_there)
+{
+    uint32_t rounds;
+
+    draw_model(2, LOGISTIC, FREE);
+    open_swarm("ring", 4, P2P_F32);
+    start(_i, 1e-6, 1e6);
+    rounds = trial_reach(&t, 1e-4, LIMIT);
+    ck_ok(lockstep_rounds(&t.swarm, rounds, rounds + 3000));
+    ck_assert_double_lt(lockstep_error(&t.swarm, t.optimum), 2e-5);
+}
+END_TEST
+
+START_TEST(a_linear_objective_ends_in_a_corner)
+{
+    double g[DIM] = { 0 };
+
+    draw_model(3, SQUARES, FREE);
+    model.loss = LINEAR, model.prox = BOX;
+    add_gradient(0, ROWS, model.optimum, g);
+    for (size_t k = 0; k < DIM; k++) {
+        model.optimum[k] = k % 2 ? 1 : -1;
+        model.linear[k] = -g[k] - 0.1 * fabs(g[k]) * model.optimum[k];
+    }
+    open_swarm("ring", 4, P2P_F64);
+    start(_i, 1, 1e6);
+    trial_reach(&t, 1e-9, 5000);
+}
+END_TEST
+
+/* The ends of an edge have different step sizes and frictions. */
+START_TEST(duals_cancel_and_survive_a_fault)
+{
+    draw_model(4, POISSON, L1);
+    open_swarm("ring", 4, P2P_F64);
+    start(_i, 1, 1);
+    ck_ok(lockstep_rounds(&t.swarm, 0, 10));
+    for (size_t k = 0; k < DIM; k++)
+        ck_assert(trial_state(&t, 0, "d", 0)[k] == -trial_state(&t, 1, "d", 0)[k]);
+    ck_assert(trial_state(&t, 0, "d", 0)[0] != 0);
+    lockstep_drop(&t.swarm, 0, 1);
+    lockstep_drop(&t.swarm, 0, 3);
+    ck_ok(lockstep_rounds(&t.swarm, 10, 15));
+    ck_ok(lockstep_restore(&t.swarm, 0, 1));
+    ck_ok(lockstep_restore(&t.swarm, 0, 3));
+    for (uint32_t k = 15; lockstep_error(&t.swarm, t.optimum) > 1e-7; k++) {
+        ck_assert_uint_lt(k, LIMIT);
+        ck_ok(lockstep_round(&t.swarm, k));
+    }
+}
+END_TEST
+
+START_TEST(random_gradients_need_a_step_size)
+{
+    draw_model(5, SQUARES, FREE);
+    model.noise = 0.5;
+    open_swarm("ring", 3, P2P_F64);
+    start(_i, 1, 1);
+    ck_fails(lockstep_round(&t.swarm, 0), P2P_EINVAL, "two gradients at one point differ");
+}
+END_TEST
+
+/* ---- known L */
+
+START_TEST(acold_is_about_as_fast_without_mu)
+{
+    double rounds;
+
+    trial_open_logistic(&t, _i ? "star" : "ring", 8, "logistic:lambda=1e-3", "sample:breast-cancer");
+    ck_ok(trial_start(&t, "acold", "qinf:bits=4"));
+    rounds = trial_reach(&t, 1e-6, 2000);
+    t.convexity = 0;
+    ck_ok(trial_start(&t, "acold", "qinf:bits=4"));
+    trial_reach(&t, 1e-6, (uint32_t)(1.5 * rounds));
+}
+END_TEST
+
+/* In the last row, only one entry lags behind. */
+START_TEST(a_range_that_shrinks_too_fast_widens)
+{
+    static const char *const specs[] = { "dyna-cold:decay=0.6", "dyna-cold:scale=1e-9",
+                                         "dyna-cold:scale=1,decay=0.99" };
+    p2pi_engine_config config = { .method = specs[_i], .compressor = "binary" };
+    double start[4][40] = { { 0 } };
+
+    trial_open(&t, "ring", 4, "quadratic:dim=40", P2P_F64, 1);
+    for (size_t i = 0; i < t.n && _i == 2; i++)
+        start[i][0] = 1000;
+    config.topology = t.topology;
+    config.figures = &t.figures;
+    config.smoothness = t.smoothness;
+    config.convexity = t.convexity;
+    ck_ok(lockstep_new(&t.swarm, &config, t.problems, start));
+    trial_reach(&t, 1e-9, 5000);
+}
+END_TEST
+
+/* ---- the tags */
+
+static p2p_status
+falsify(void *user, uint32_t round, size_t from, size_t to, p2pi_message *message)
+{
+    static uint8_t bytes[256];
+    const float *tag = user;
+
+    (void)round, (void)from, (void)to;
+    memcpy(bytes, message->bytes, message->len);
+    memcpy(bytes + message->len - sizeof *tag, tag, sizeof *tag);
+    message->bytes = bytes;
+    message->len = *tag == 1 ? 8 : message->len;
+    return P2P_OK;
+}
+
+/* The last float of dyna-cold is its range. */
+START_TEST(invalid_tags_are_refused)
+{
+    static float tags[] = { NAN, INFINITY, -1, 0, 1 };
+
+    draw_model(6, SQUARES, FREE);
+    open_swarm("ring", 3, P2P_F64);
+    start(2, 1, 1);
+    t.swarm.said = falsify;
+    t.swarm.user = &tags[_i];
+    ck_fails(lockstep_round(&t.swarm, 0), P2P_EPROTO, "tag");
+}
+END_TEST
+
+Suite *
+measured_suite(void)
+{
+    Suite *suite = suite_create("measured");
+    TCase *tc = tcase_create("measured"), *campaign = tcase_create("random");
+    const char *count = getenv("MEASURED");
+
+    tcase_set_timeout(tc, 60);
+    tcase_add_checked_fixture(tc, NULL, close_trial);
+    tcase_add_loop_test(tc, units_do_not_matter, 0, 6);
+    tcase_add_loop_test(tc, floats_reach_their_precision_and_stay_there, 0, 3);
+    tcase_add_loop_test(tc, a_linear_objective_ends_in_a_corner, 0, 3);
+    tcase_add_loop_test(tc, duals_cancel_and_survive_a_fault, 0, 3);
+    tcase_add_loop_test(tc, random_gradients_need_a_step_size, 0, 3);
+    tcase_add_loop_test(tc, acold_is_about_as_fast_without_mu, 0, 2);
+    tcase_add_loop_test(tc, a_range_that_shrinks_too_fast_widens, 0, 3);
+    tcase_add_loop_test(tc, invalid_tags_are_refused, 0, 5);
+    suite_add_tcase(suite, tc);
+    tcase_set_timeout(campaign, 60);
+    tcase_add_checked_fixture(campaign, NULL, close_trial);
+    tcase_add_loop_test(campaign, random_problems_are_solved, 0,
+                        count != NULL ? (int)strtol(count, NULL, 10) : 3 * LOSSES);
+    suite_add_tcase(suite, campaign);
+    return suite;
+}
