@@ -73,6 +73,7 @@ typedef struct {
     size_t victim;                                  /* is killed after round 2, and starts again; 0: none */
     void (*edit)(void);                             /* changes its table in between */
     int has_killed;
+    int cuts;           /* the link from site 0 to site 1 breaks in round 2 */
     p2p_random *damage; /* changes a byte of one SUM message in 16; NULL: none */
     frame frames[FRAMES_MAX];
     size_t frame_count;
@@ -123,7 +124,7 @@ record(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *dela
     run *r = user;
     frame *f = &r->frames[r->frame_count++];
 
-    (void)from, (void)delay;
+    (void)delay;
     ck_assert_uint_lt(r->frame_count, FRAMES_MAX);
     ck_ok(p2pi_header_read(&f->header, packet->bytes, packet->len));
     if (r->damage != NULL && f->header.kind == P2PI_SUM && below(r->damage, 16) < 1)
@@ -131,7 +132,7 @@ record(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *dela
             (uint8_t)(1 << (int)below(r->damage, 8));
     f->to = to;
     f->payload = memcpy(malloc(f->header.payload + 1), packet->bytes + P2PI_HEADER_BYTES, f->header.payload);
-    return 1;
+    return !(r->cuts && from == 0 && to == 1 && f->header.round >= 2);
 }
 
 static void
@@ -439,6 +440,20 @@ START_TEST(a_site_with_another_table_cannot_return)
 }
 END_TEST
 
+START_TEST(a_broken_link_is_named)
+{
+    run *r = new_run();
+
+    r->cuts = 1;
+    do_run(r);
+    for (size_t i = 0; i < SITES; i++)
+        ck_assert_msg(
+            strstr(r->end[i].error.text, "node 0 has not returned, or the link from node 1 to it is broken"),
+            "site %zu: %s", i, r->end[i].error.text);
+    free_run(r);
+}
+END_TEST
+
 START_TEST(a_neighbour_cannot_switch_the_masks_off)
 {
     run *r = new_run();
@@ -642,6 +657,7 @@ main(void)
     tcase_add_test(tc, swapped_rows_change_no_frame);
     tcase_add_test(tc, a_site_that_returns_changes_no_bit_and_repeats_no_mask);
     tcase_add_test(tc, a_site_with_another_table_cannot_return);
+    tcase_add_test(tc, a_broken_link_is_named);
     tcase_add_test(tc, a_neighbour_cannot_switch_the_masks_off);
     tcase_add_test(tc, damaged_sums_do_no_other_harm);
     tcase_add_test(tc, a_masked_node_sends_no_other_kind);

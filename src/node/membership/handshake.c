@@ -100,6 +100,13 @@ p2pi_handshake_greet_again(p2pi_handshake *self, size_t i)
 }
 
 void
+p2pi_handshake_probe(p2pi_handshake *self, size_t i)
+{
+    self->of[i].hello_at = -INFINITY;
+    p2pi_handshake_greet_again(self, i);
+}
+
+void
 p2pi_handshake_forget(p2pi_handshake *self, size_t i)
 {
     self->of[i] = (p2pi_session){ .hello_at = -INFINITY };

@@ -51,6 +51,12 @@ is_worst(const p2pi_machine *self)
     return 1;
 }
 
+static int
+has_broken_edge(const p2pi_machine *self)
+{
+    return p2pi_broken_edges_touch(p2pi_link_state_broken(self->link_state), self->node.rank);
+}
+
 /*
  * The rounds for which this node tolerates a missing edge. A slow edge needs several offers, so each vain return doubles
  * them. An edge that has not failed just now may lead to a node that returns, which must sit out first.
@@ -61,10 +67,10 @@ tolerated_rounds(const p2pi_machine *self)
     const uint32_t rounds = P2PI_SETTLING << self->sitting_out.doublings;
 
     if (self->sitting_out.was_alone)
-        return is_worst(self) ? rounds : 2 * rounds;
+        return is_worst(self) ? 2 * rounds : 4 * rounds;
     if (!is_worst(self))
         return P2PI_NEVER;
-    return p2pi_broken_edges_touch(p2pi_link_state_broken(self->link_state), self->node.rank) ? rounds : 4 * rounds;
+    return has_broken_edge(self) ? rounds : 8 * rounds;
 }
 
 static void
@@ -80,7 +86,7 @@ sit_out(p2pi_machine *self, size_t missing)
     self->sitting_out.doublings += self->sitting_out.was_alone && self->sitting_out.doublings < DOUBLINGS_MAX;
     for (size_t i = 0; i < node->near.degree; i++)
         if (lacks(self, i))
-            p2pi_handshake_greet_again(self->handshake, i);
+            p2pi_handshake_probe(self->handshake, i);
     p2pi_members_sit_out(self->members, 1);
     for (size_t i = 0; i < node->near.degree; i++)
         if (p2pi_takes_part(node, i) || node->edges[i].restore != P2PI_NEVER)
@@ -94,6 +100,10 @@ p2pi_sitting_out_round(p2pi_machine *self)
 
     if (!traits->repeats || traits->ring)
         return;
+    /* After a return or a partition, the other edges must not wait for the next tick. */
+    for (size_t i = 0; self->drifting == 1 && !has_broken_edge(self) && i < self->node.near.degree; i++)
+        if (lacks(self, i) && p2pi_handshake_is_done(self->handshake, i))
+            p2pi_members_invite(self->members, i);
     for (size_t i = 0; self->drifting > P2PI_SETTLING && i < self->node.near.degree; i++)
         if (lacks(self, i)) {
             if (self->drifting > tolerated_rounds(self))
@@ -109,7 +119,7 @@ p2pi_sitting_out_round(p2pi_machine *self)
 
 /* ---- the return */
 
-/* A neighbour that waits for this node sends a notice at each tick. */
+/* A neighbour that waits for this node sends a notice at each tick. A welcome also counts as a message. */
 static int
 is_connected(const p2pi_machine *self, size_t i)
 {
@@ -161,6 +171,7 @@ p2pi_sitting_out_tick(p2pi_machine *self)
     for (size_t i = 0; i < node->near.degree; i++)
         if (!is_connected(self, i) && node->edges[i].standing != P2PI_DEPARTED && is_present(self, i)) {
             self->sitting_out.missing = i;
+            p2pi_handshake_probe(self->handshake, i);
             return;
         }
     p2pi_node_log(node, 2, "this node no longer sits out");
