@@ -100,10 +100,16 @@ cut(p2pi_link *link)
     inner_of(link)->vt->disconnect(inner_of(link));
 }
 
+static void
+reconnect(p2pi_link *link, size_t neighbour)
+{
+    inner_of(link)->vt->reconnect(inner_of(link), neighbour);
+}
+
 p2pi_link *
 p2pi_hostile_link_wrap(p2pi_hostile_link *self, p2pi_link *inner, const p2pi_role *role, uint32_t rounds)
 {
-    static const p2pi_link_vt vt = { make_packet, release, send_packet, answer, origin, cut };
+    static const p2pi_link_vt vt = { make_packet, release, send_packet, answer, origin, cut, reconnect };
 
     *self = (p2pi_hostile_link){ .base = { &vt }, .inner = inner, .attack = role->attack, .seed = role->seed };
     self->forgery = (p2pi_forgery){ .link = inner, .role = role, .rounds = rounds };

@@ -55,6 +55,7 @@ libcore_la_SOURCES += \
 	%D%/membership/missing.c %D%/membership/missing.h \
 	%D%/membership/quarantine.c %D%/membership/quarantine.h \
 	%D%/membership/readmission.c %D%/membership/readmission.h \
+	%D%/membership/redial.c %D%/membership/redial.h \
 	%D%/membership/round_skip.c %D%/membership/round_skip.h \
 	%D%/protocol/arrivals.c \
 	%D%/protocol/assembly.c \

@@ -61,6 +61,8 @@ typedef struct {
     int (*origin)(p2pi_link *self);
     /** Within arrived: end that connection, if there is one. */
     void (*disconnect)(p2pi_link *self);
+    /** End the connections that this node has opened for a neighbour, and open new ones. Messages in transit are lost. */
+    void (*reconnect)(p2pi_link *self, size_t neighbour);
 } p2pi_link_vt;
 
 struct p2pi_link {

@@ -58,6 +58,14 @@ cut_origin(p2pi_link *link)
     inner->vt->disconnect(inner);
 }
 
+static void
+reconnect(p2pi_link *link, size_t neighbour)
+{
+    p2pi_link *inner = ((spoiler *)link)->inner;
+
+    inner->vt->reconnect(inner, neighbour);
+}
+
 static p2pi_packet *
 copy(p2pi_link *link, const p2pi_packet *packet)
 {
@@ -199,9 +207,8 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
     return send_spoilt(self, neighbour, packet, &h);
 }
 
-static const p2pi_link_vt link_vt = {
-    make_packet, release_packet, send_packet, answer_packet, find_origin, cut_origin
-};
+static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet, answer_packet,
+                                      find_origin, cut_origin,     reconnect };
 
 spoiler *
 spoiler_new(p2pi_link *link, spoil how, uint32_t from)

@@ -11,4 +11,7 @@ for security in curve none; do
     check "security $security: the bytes of long messages are counted" \
         counts --security $security --problem quadratic:dim=40000 --compressor identity --rounds 3
 done
+for way in relay forwarder; do
+    check "a node rejoins through a $way that keeps its dead connections" python3 -B "$helpers/power_cut.py" $way
+done
 plan

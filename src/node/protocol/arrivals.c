@@ -72,6 +72,8 @@ check_session(p2pi_machine *self, p2pi_node_message *message)
     /* A neighbour that has dropped the edge must time out, even if its notices count as outdated. */
     if (!drops_edge || !p2pi_takes_part(node, i))
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
+    if (!drops_edge)
+        p2pi_redial_answered(self->redial, i);
     return P2PI_ACCEPTED;
 }
 

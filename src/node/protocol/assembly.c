@@ -92,7 +92,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     node->ignored = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *node->ignored);
     if (node->ignored == NULL || (self->inbox = p2pi_inbox_new(node)) == NULL ||
         (self->failure_detector = p2pi_failure_detector_new(node)) == NULL ||
-        (self->quarantine = p2pi_quarantine_new(node)) == NULL ||
+        (self->redial = p2pi_redial_new(node)) == NULL || (self->quarantine = p2pi_quarantine_new(node)) == NULL ||
 
         (self->members = p2pi_members_new(node, outbox, &node->edges)) == NULL ||
         (self->link_state = p2pi_link_state_new(node, outbox, &node->graph)) == NULL ||

@@ -52,6 +52,7 @@
 #include "node/membership/missing.h"
 #include "node/membership/quarantine.h"
 #include "node/membership/readmission.h"
+#include "node/membership/redial.h"
 #include "node/membership/round_skip.h"
 #include "node/protocol/machine.h"
 #include "node/protocol/mode.h"
@@ -99,6 +100,7 @@ struct p2pi_machine {
     p2pi_handshake *handshake;
     p2pi_readmission *readmission;
     p2pi_failure_detector *failure_detector;
+    p2pi_redial *redial;
     p2pi_quarantine *quarantine;
     p2pi_stalls *stalls; /* NULL: the aggregator is the mean */
     p2pi_shortage shortage;

@@ -105,6 +105,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
         p2pi_quarantine_slept(self->quarantine, now - self->clock.due);
     self->clock.due = now + tick_seconds(&self->node);
     p2pi_failure_detector_tick(self->failure_detector);
+    p2pi_redial_tick(self->redial);
     p2pi_changes_release(self);
     p2pi_sums_send(self->sums, 1);
     if (self->node.phase < P2PI_RUNNING)

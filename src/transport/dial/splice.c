@@ -1,5 +1,7 @@
 #include "transport/dial/splice.h"
 
+#include "base/clock.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -46,7 +48,7 @@ advance(direction *self)
 }
 
 void
-p2pi_splice(int a, int b, int cancel)
+p2pi_splice(int a, int b, int cancel, unsigned *received_at)
 {
     direction *both = calloc(2, sizeof *both);
 
@@ -59,6 +61,8 @@ p2pi_splice(int a, int b, int cancel)
 
         if (poll(fds, 3, both[0].has_ended || both[1].has_ended ? LAST_BYTES : -1) <= 0 || fds[2].revents != 0)
             break;
+        if (fds[1].revents & POLLIN)
+            __atomic_store_n(received_at, (unsigned)p2pi_clock(), __ATOMIC_RELAXED);
         for (int i = 0; i < 2; i++)
             if (fds[i].revents != 0)
                 advance(&both[i]);

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 enum { PAUSE_FIRST = 20, PAUSE_MOST = 1000 }; /* milliseconds between two attempts */
+enum { IDLE = 2 };                            /* seconds without bytes, after which a connection may be dead */
 enum { FOLDER_SIZE = 90 };                    /* the path of a local socket has at most 104 bytes */
 
 struct p2pi_tunnel {
@@ -30,7 +31,9 @@ struct p2pi_tunnel {
     p2pi_os_event idle;   /* set unless the thread copies */
     int has_thread;
     pthread_t thread;
-    pthread_mutex_t lock; /* for the next member */
+    unsigned received_at; /* atomic: whole seconds of p2pi_clock */
+    pthread_mutex_t lock; /* for the next members */
+    int far;              /* the connection; -1: none */
     char trouble[400];
 };
 
@@ -45,6 +48,14 @@ report(p2pi_tunnel *self, const char *trouble)
 }
 
 static void
+publish(p2pi_tunnel *self, int far)
+{
+    pthread_mutex_lock(&self->lock);
+    self->far = far;
+    pthread_mutex_unlock(&self->lock);
+}
+
+static void
 copy(p2pi_tunnel *self, int far)
 {
     const int near = p2pi_os_socket(AF_UNIX, SOCK_STREAM);
@@ -54,7 +65,7 @@ copy(p2pi_tunnel *self, int far)
     p2pi_os_event_clear(&self->idle);
     if (fcntl(near, F_SETFL, O_NONBLOCK) == 0 &&
         connect(near, (const struct sockaddr *)&self->local, sizeof self->local) == 0)
-        p2pi_splice(near, far, self->cancel.fd);
+        p2pi_splice(near, far, self->cancel.fd, &self->received_at);
     p2pi_os_event_set(&self->idle);
     close(near);
 }
@@ -70,12 +81,14 @@ attempt(p2pi_tunnel *self)
 
     if (st == P2P_OK) {
         report(self, "");
+        publish(self, stream.fd);
         st = p2pi_dial_meet(&self->dial, &stream);
         has_waited = st != P2P_EPROTO && p2pi_clock() - connected > 1;
     }
     if (st == P2P_OK)
         copy(self, stream.fd);
     report(self, st == P2P_OK || has_waited || !p2pi_dial_is_needed(&self->dial) ? "" : p2p_last_error());
+    publish(self, -1);
     p2pi_stream_close(&stream);
 }
 
@@ -127,7 +140,7 @@ p2pi_tunnel_new(p2pi_tunnel **out, const p2pi_dial *dial)
         return p2pi_fail_memory("tunnel", sizeof *self);
     self->dial = *dial;
     pthread_mutex_init(&self->lock, NULL);
-    self->idle.fd = -1;
+    self->idle.fd = self->far = -1;
     if (p2pi_os_event_open(&self->cancel) != 0 || p2pi_os_event_open(&self->idle) != 0)
         return p2p_fail(P2P_EIO, "no descriptor for the way to %s: %s", dial->to.text, strerror(errno));
     p2pi_os_event_set(&self->idle);
@@ -172,6 +185,18 @@ p2pi_tunnel_close(p2pi_tunnel **tunnel, double linger)
     sodium_memzero(&self->dial, sizeof self->dial);
     free(self);
     *tunnel = NULL;
+}
+
+/* On a slow line, a long message can take longer than the timeout of its receiver. */
+void
+p2pi_tunnel_redial(p2pi_tunnel *self)
+{
+    if (self == NULL || (unsigned)p2pi_clock() - __atomic_load_n(&self->received_at, __ATOMIC_RELAXED) < IDLE)
+        return;
+    pthread_mutex_lock(&self->lock);
+    if (self->far >= 0)
+        shutdown(self->far, SHUT_RDWR);
+    pthread_mutex_unlock(&self->lock);
 }
 
 int

@@ -21,6 +21,8 @@ p2p_status p2pi_tunnel_start(p2pi_tunnel *self);
 /** Call this after the local socket is closed. It waits at most `linger` seconds until the last bytes have left. */
 void p2pi_tunnel_close(p2pi_tunnel **self, double linger);
 
+/** End the connection, so that the thread dials again. One that is receiving bytes stays. self may be NULL. */
+void p2pi_tunnel_redial(p2pi_tunnel *self);
 /** Returns 1 and the reason, if the proxy or the relay has failed in the last attempt. self may be NULL. */
 int p2pi_tunnel_trouble(p2pi_tunnel *self, char *line, size_t cap);
 

@@ -284,8 +284,14 @@ disconnect_nothing(p2pi_link *link)
     (void)link;
 }
 
-static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet,
-                                      send_reply,  no_origin,      disconnect_nothing };
+static void
+reconnect_nothing(p2pi_link *link, size_t neighbour)
+{
+    (void)link, (void)neighbour;
+}
+
+static const p2pi_link_vt link_vt = { make_packet, release_packet,     send_packet,      send_reply,
+                                      no_origin,   disconnect_nothing, reconnect_nothing };
 
 /* ---- the network */
 

@@ -103,8 +103,14 @@ disconnect_origin(p2pi_link *link)
         p2pi_accepted_close(&connection);
 }
 
-static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet,
-                                      send_reply,  find_origin,    disconnect_origin };
+static void
+reconnect(p2pi_link *link, size_t neighbour)
+{
+    p2pi_zmq_peer_reconnect(&((zmq_link *)link)->peers[neighbour]);
+}
+
+static const p2pi_link_vt link_vt = { make_packet, release_packet,    send_packet, send_reply,
+                                      find_origin, disconnect_origin, reconnect };
 
 /* ---- receiving */
 

@@ -230,6 +230,15 @@ p2pi_zmq_peer_retry(p2pi_zmq_peer *self)
         connect_again(self);
 }
 
+void
+p2pi_zmq_peer_reconnect(p2pi_zmq_peer *self)
+{
+    if (self->outgoing == NULL && self->connected)
+        connect_again(self);
+    p2pi_tunnel_redial(self->outgoing);
+    p2pi_tunnel_redial(self->incoming);
+}
+
 int
 p2pi_zmq_peer_rekey(p2pi_zmq_peer *self, p2pi_link_event *event)
 {

@@ -73,6 +73,8 @@ int p2pi_zmq_peer_event(p2pi_zmq_peer *self, p2pi_link_event *event);
 int p2pi_zmq_peer_trouble(p2pi_zmq_peer *self, char *line, size_t cap);
 /** Connect again if ZeroMQ has given up and the pause is over. */
 void p2pi_zmq_peer_retry(p2pi_zmq_peer *self);
+/** Replace connections that may be dead, although they have not ended. */
+void p2pi_zmq_peer_reconnect(p2pi_zmq_peer *self);
 /** Use the key `next`. Returns 1 if that is an event. */
 int p2pi_zmq_peer_rekey(p2pi_zmq_peer *self, p2pi_link_event *event);
 

@@ -63,7 +63,9 @@ no_cut(p2pi_link *link)
     (void)link;
 }
 
-static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet, answer_packet, no_origin, no_cut };
+static const p2pi_link_vt link_vt = {
+    make_packet, release_packet, send_packet, answer_packet, no_origin, no_cut, NULL
+};
 
 /* ---- messages */
 

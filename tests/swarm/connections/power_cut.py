@@ -1,0 +1,117 @@
+"""Two nodes are connected through servers that acknowledge all bytes. One node loses its power, and starts again.
+
+The servers get no end of its connections. Argument: "relay", or "forwarder" for a forwarded port before each node.
+"""
+
+import re
+import socket
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+pairs, dead, waiting, lock, nodes = [], set(), {}, threading.Lock(), []
+
+
+def in_thread(function, *arguments):
+    threading.Thread(target=function, args=arguments, daemon=True).start()
+
+
+def copy(source, target, pair):
+    try:
+        while data := source.recv(1 << 16):
+            time.sleep(0.01)
+            if pair not in dead:
+                target.sendall(data)
+        if pair not in dead:
+            target.shutdown(socket.SHUT_WR)
+    except OSError:
+        pass
+
+
+def join(*pair):
+    pairs.append(pair)
+    in_thread(copy, *pair, pair)
+    in_thread(copy, *reversed(pair), pair)
+
+
+def is_open(connection):
+    try:
+        return connection.recv(1, socket.MSG_PEEK | socket.MSG_DONTWAIT) != b""
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+
+
+def relay(client):
+    """Join two connections that have the same token and different sides."""
+    _, _, token, _, _, side = client.makefile("rb", 0).readline().split()
+    with lock:
+        other_side, other = waiting.pop(token, (side, None))
+        if other_side == side or not is_open(other):
+            waiting[token] = side, client
+            return
+    client.sendall(b"ok\n")
+    other.sendall(b"ok\n")
+    join(client, other)
+
+
+def forward(client, port):
+    try:
+        join(client, socket.create_connection(("127.0.0.1", port)))
+    except OSError:
+        client.close()
+
+
+def serve(handler, *arguments):
+    def accept():
+        while True:
+            in_thread(handler, server.accept()[0], *arguments)
+
+    server = socket.create_server(("127.0.0.1", 0))
+    in_thread(accept)
+    return server.getsockname()[1]
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return server.getsockname()[1]
+
+
+def start(rank, name):
+    command = f"p2popt node --swarm swarm/swarm.yaml --certificate swarm/node-{rank}.cert_secret {listen[rank]}"
+    nodes.append(subprocess.Popen(command.split(), stderr=open(name, "w")))
+
+
+def wait_for(text, name):
+    deadline = time.monotonic() + 120
+    while text not in Path(name).read_text():
+        assert time.monotonic() < deadline, f"{name} lacks {text!r}:\n{Path(name).read_text()[-2000:]}"
+        time.sleep(0.1)
+
+
+init = "p2popt init --nodes 2 --output swarm --force --method cold --problem quadratic --rounds 1000000"
+init += " --round-timeout 1 --round-timeout-most 2 --connect-timeout 120"
+if sys.argv[1] == "relay":
+    listen = ["", ""]
+    subprocess.run((init + 2 * f" --host relay://127.0.0.1:{serve(relay)}").split(), check=True)
+else:
+    ports, description = [free_port(), free_port()], Path("swarm/swarm.yaml")
+    listen, outer = [f"--listen tcp://127.0.0.1:{p}" for p in ports], (serve(forward, p) for p in ports)
+    subprocess.run(init.split(), check=True)
+    description.write_text(
+        re.sub(r'tcp://[^"]*', lambda _: f"tcp://127.0.0.1:{next(outer)}", description.read_text())
+    )
+try:
+    start(0, "zero.log")
+    start(1, "one.log")
+    wait_for("\nround ", "zero.log")
+    dead.update(pairs)
+    nodes[1].kill()
+    nodes[1].wait()
+    start(1, "again.log")
+    wait_for("node 1 is back", "zero.log")
+finally:
+    for node in nodes:
+        node.kill()
+        node.wait()
