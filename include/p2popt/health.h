@@ -30,7 +30,7 @@ typedef struct p2p_neighbour {
     uint32_t since_round;         /* round in which the state began */
     double seconds;               /* since the state began */
     char why[P2P_WHY_MAX];        /* reason for the state, or "" */
-    uint64_t bytes_out, bytes_in; /* to and from it, headers included */
+    uint64_t bytes_out, bytes_in; /* to and from it, with framing and encryption */
     double rate_out, rate_in;     /* bits a second, over the last second or more */
     uint64_t resyncs;             /* number of resynchronisations */
     uint64_t bad;                 /* invalid messages from this neighbour */

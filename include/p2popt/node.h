@@ -161,7 +161,7 @@ typedef struct {
     p2p_view x;                   /* the iterate */
     uint64_t vectors_sent;        /* whole vectors that bits_sent stands for */
     uint64_t bits_sent;           /* payload bits, counted once for all receivers */
-    uint64_t bytes_out, bytes_in; /* on the wire, headers included, over all neighbours */
+    uint64_t bytes_out, bytes_in; /* of all neighbours, with framing and encryption */
     size_t neighbours, absent;
     double residual;        /* figure of the last check to which the tolerance applies; NaN: there is none */
     double seconds;         /* since round 0; virtual in sim */
@@ -188,8 +188,8 @@ typedef struct {
     double accuracy;                              /* of x on the samples of this node */
     double validation_value, validation_accuracy; /* of x on config.validation; NaN without it */
     /**
-     * With a robust aggregator: ranks of other nodes that were missing according to a notice, and are not in
-     * `absences`, in ascending order. A Byzantine member can forge such a notice.
+     * Ascending ranks that are not in `absences`: the ends of broken links that may have changed the result, and with
+     * a robust aggregator the nodes that were missing according to a notice. A Byzantine member can forge both.
      */
     const uint32_t *unconfirmed;
     size_t unconfirmed_count;
