@@ -218,6 +218,8 @@ make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, int be
         m->margin *= 2;
     m->offered_at = self->node->now;
     edge->restore = P2PI_NEVER;
+    if (later < last && last - later <= m->margin) /* or the edge would stay down for the rest of the run */
+        m->margin = MARGIN;
     if (later >= last || last - later <= m->margin)
         return;
     edge->restore = later + m->margin;
