@@ -169,6 +169,17 @@ def test_the_page_names_the_attack_and_has_the_shares_of_the_model(start, page):
     page.check_layout("shares")
 
 
+def test_the_page_names_the_slow_node(start, page):
+    finish(
+        start,
+        page,
+        f"--nodes 4 --topology ring --rounds 40 --method cold --transport sim:compute=0.1,slow=10 {HEART}",
+    )
+    assert re.search(
+        r"Node [02] has waited in \d\d.* of its time, in .* only for node 3", page.texts("#times-note")[0]
+    )
+
+
 def test_controls_select_points_and_nodes(start, page):
     finish(start, page, f"--nodes 3 --method cold --rounds 400 --transport sim:latency=0.02 {HEART}")
     lines = lines_of("out/run.jsonl")

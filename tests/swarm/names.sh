@@ -51,6 +51,21 @@ named_failure() {
 }
 check "status, logs and the summary name the other sites" named_failure
 
+# A frozen process is a slow node. It stays frozen until its share of the time is large enough to be shown.
+slow_site() {
+    describe --rounds 4000000000 --report-every 0 --round-timeout 300 || return 1
+    node ulm --control control --force
+    first=$pid
+    node bonn --force
+    node hof --force
+    wait_for 60 table "^node 0 (ulm): running" && wait_for 60 table "^2 (hof) live" && kill -STOP $pid &&
+        wait_for 60 table "in [5-9]. % only for node 2 (hof)"
+    shown=$?
+    kill -CONT $pid && "$P2POPT" stop control && ends $first 60 && is $shown 0 "line of status" &&
+        said ulm.out "this node has waited in" "only for node 2 (hof)" || { cat table ulm.err; return 1; }
+}
+check "status and the summary name the slow site" slow_site
+
 # refuses STATUS TEXT ARGUMENT...
 refuses() {
     wanted=$1 text=$2

@@ -213,8 +213,11 @@ name_slowest(p2pi_machine *self)
         node->round < self->resumed.round + 20 || node->now - self->run.began < 10 || node->graph.down > 0)
         return;
     self->waits.has_named_slowest = 1;
-    p2pi_node_log(node, 2, "this node has waited only for node %zu in %.0f %% of its time", waiting.slowest,
-                  100 * waiting.for_slowest);
+    p2pi_node_log(node, 2, "this node has waited only for node %zu in %.0f %% of its time%s", waiting.slowest,
+                  100 * waiting.for_slowest,
+                  !node->patient && p2pi_engine_traits_of(self->engine)->may_be_patient
+                      ? "; with patience=auto, the rounds continue without late neighbours"
+                      : "");
 }
 
 /* ---- the table */
