@@ -79,7 +79,7 @@ done
 "$helpers/extract-code" "$man/p2popt-own-method.7" my_method.c >out && [ "$(wc -l <out)" -le 40 ]
 result $? "the method of p2popt-own-method(7), which check_outside_methods runs, has at most 40 lines"
 
-(cd "$SRCDIR" && "$helpers/check-messages" man/p2popt-troubleshooting.7 $(find src apps -name '*.c')) >out 2>&1
+(cd "$SRCDIR" && "$helpers/check-messages" man/p2popt-troubleshooting.7 $(find src apps include -name '*.[ch]')) >out 2>&1
 result $? "the sources have the messages of p2popt-troubleshooting(7)"
 
 for page in "$man"/*.[157]; do

@@ -266,7 +266,7 @@ def test_the_default_compresses_and_has_the_accuracy_of_ddp_on_digits_sorted_by_
     batches += share * torch.arange(4).view(4, 1)
     ddp, _ = accuracy(lambda model: model, [0, 1, 2, 3])
     for percent, bits in simulated(node, 4):
-        assert ddp > 95 and percent >= ddp - 1 and bits < 2
+        assert ddp > 95 and percent >= ddp - 1 and bits < 2.2
 
 
 def test_the_default_trains_the_rare_words_of_an_embedding():

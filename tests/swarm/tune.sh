@@ -82,7 +82,7 @@ check "an attack gets a robust aggregator" attack
 
 named() {
     tune $problem --method lead --method nids --method gd --compressor identity >named.out &&
-        said named.out lead nids "refused   gd" && ! grep -q cold named.out
+        said named.out lead nids "refused   gd" && ! grep -v refused named.out | grep -q cold
 }
 check "only named methods and compressors are tried" named
 none() {

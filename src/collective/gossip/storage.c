@@ -6,15 +6,15 @@
 
 /*
  * With sums, each failure costs all nodes their dual vectors. `auto` therefore takes sums only if the vectors of the
- * edges exceed a budget at some node. All nodes must choose alike, so the memory of this machine does not count.
+ * edges exceed a limit at some node. All nodes must choose alike, so the memory of this machine does not count.
  */
 static int
 needs_sums(const p2pi_comm *comm, size_t per_edge)
 {
-    static const double budget = 0x1p30; /* bytes */
+    static const double limit = 0x1p30; /* bytes */
     const size_t vectors = per_edge * p2pi_group_largest_degree(&comm->group);
 
-    return vectors > 1 && (double)vectors * (double)comm->whole_bytes > budget;
+    return vectors > 1 && (double)vectors * (double)comm->whole_bytes > limit;
 }
 
 /* These functions return the feature that needs the full state, or NULL. */

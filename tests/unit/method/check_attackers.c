@@ -94,7 +94,7 @@ START_TEST(rules_are_checked_for_the_whole_swarm)
     ck_fails(trial_start(&t, "gd", "identity"), P2P_EINVAL, "needs at least 5");
     t.aggregator = "trimmed-mean:f=1";
     ck_fails(trial_start(&t, "robust-gossip", "identity"), P2P_EINVAL, "needs at least 3");
-    ck_fails(trial_start(&t, "diana", "identity"), P2P_ENOTSUP, "sgda-ra");
+    ck_fails(trial_start(&t, "diana", "identity"), P2P_ENOTSUP, "supports only the mean");
     trial_close(&t);
 }
 END_TEST

@@ -175,16 +175,15 @@ START_TEST(logistic_regression_in_the_rounds_of_the_spec)
 }
 END_TEST
 
-START_TEST(a_decay_that_is_too_fast_freezes_logistic_regression)
+START_TEST(a_range_that_shrinks_too_fast_widens_again)
 {
     trial t;
 
     trial_open_logistic(&t, "ring", 8, "logistic:lambda=0.01", "sample:breast-cancer");
     ck_ok(trial_start(&t, "dyna-cold:step=1.4/L,gossip=0.2,dual=0.1,scale=1,decay=0.9", "binary"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 800));
-    ck_assert_double_gt(lockstep_error(&t.swarm, t.optimum), 1);
-    ck_assert_uint_gt(p2pi_engine_counts(t.swarm.engines[0]).overloads, 800 * t.d / 2);
-    ck_assert_ptr_nonnull(strstr(p2pi_engine_warning(t.swarm.engines[0]), "raise decay (now 0.9)"));
+    ck_assert_uint_gt(p2pi_engine_counts(t.swarm.engines[0]).overloads, 0);
+    ck_assert_double_lt(lockstep_error(&t.swarm, t.optimum), 0.01);
     trial_close(&t);
 }
 END_TEST
@@ -320,7 +319,7 @@ rates_suite(void)
     tcase_add_loop_test(tc, steps_that_shrink_keep_the_optimum, 0, 7);
     tcase_add_loop_test(tc, steps_that_shrink_quiet_minibatches, 0, 6);
     tcase_add_loop_test(tc, logistic_regression_in_the_rounds_of_the_spec, 0, 4);
-    tcase_add_test(tc, a_decay_that_is_too_fast_freezes_logistic_regression);
+    tcase_add_test(tc, a_range_that_shrinks_too_fast_widens_again);
     tcase_add_loop_test(tc, cold_without_loss_is_nids, 0, 2);
     tcase_add_loop_test(tc, without_loss_they_are_the_uncompressed_methods, 0, 6);
     tcase_add_loop_test(tc, automatic_parameters_converge, 0, 18 * 5);

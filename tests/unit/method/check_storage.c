@@ -132,13 +132,13 @@ END_TEST
 
 START_TEST(the_state_has_its_documented_size)
 {
-    enum { LONG = 1000000 };
+    enum { LONG = 2500000 };
     static const struct {
         const char *method;
         size_t nodes;
         p2pi_storage storage;
         double vectors;
-    } cases[] = { { "cold", 3, P2PI_STORE_AUTO, 7 },   { "cold", 136, P2PI_STORE_AUTO, 4 },
+    } cases[] = { { "cold", 3, P2PI_STORE_AUTO, 7 },   { "cold", 64, P2PI_STORE_AUTO, 4 },
                   { "cold", 3, P2PI_STORE_SUM, 4 },    { "cold", 3, P2PI_STORE_F16, 4.5 },
                   { "choco", 9, P2PI_STORE_AUTO, 10 }, { "choco", 9, P2PI_STORE_SUM, 3 } };
     p2pi_engine_config config = { .method = cases[_i].method, .storage = cases[_i].storage, .smoothness = 10 };
@@ -148,7 +148,7 @@ START_TEST(the_state_has_its_documented_size)
     trial_open(&t, "complete", cases[_i].nodes, "quadratic:dim=2", P2P_F32, 1);
     config.topology = t.topology;
     config.figures = &t.figures;
-    ck_ok(p2p_problem_new(&config.problem, "quadratic:dim=1000000", NULL, P2P_F32, 0, 1, 1));
+    ck_ok(p2p_problem_new(&config.problem, "quadratic:dim=2500000", NULL, P2P_F32, 0, 1, 1));
     ck_ok(lockstep_engine(&engine, &config));
     for (size_t i = 0; lockstep_state_at(engine, i).data != NULL; i++)
         bytes += lockstep_state_at(engine, i).bytes;
