@@ -14,4 +14,8 @@ done
 for way in relay forwarder; do
     check "a node rejoins through a $way that keeps its dead connections" python3 -B "$helpers/power_cut.py" $way
 done
+cuts() { python3 -B "$helpers/cut_link.py" "$@"; }
+check "one end of a broken link sits out, and the others have one model" cuts both method=diloco
+check "so it does if the link is broken in one direction" cuts one method=diloco
+check "with tolerate, the results list both ends as unconfirmed" cuts both tolerate=1
 plan

@@ -11,11 +11,9 @@ import threading
 import time
 from pathlib import Path
 
+from forwarding import free_ports, in_thread
+
 pairs, dead, waiting, lock, nodes = [], set(), {}, threading.Lock(), []
-
-
-def in_thread(function, *arguments):
-    threading.Thread(target=function, args=arguments, daemon=True).start()
 
 
 def copy(source, target, pair):
@@ -73,11 +71,6 @@ def serve(handler, *arguments):
     return server.getsockname()[1]
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
-
-
 def start(rank, name):
     command = f"p2popt node --swarm swarm/swarm.yaml --certificate swarm/node-{rank}.cert_secret {listen[rank]}"
     nodes.append(subprocess.Popen(command.split(), stderr=open(name, "w")))
@@ -96,7 +89,7 @@ if sys.argv[1] == "relay":
     listen = ["", ""]
     subprocess.run((init + 2 * f" --host relay://127.0.0.1:{serve(relay)}").split(), check=True)
 else:
-    ports, description = [free_port(), free_port()], Path("swarm/swarm.yaml")
+    ports, description = free_ports(2), Path("swarm/swarm.yaml")
     listen, outer = [f"--listen tcp://127.0.0.1:{p}" for p in ports], (serve(forward, p) for p in ports)
     subprocess.run(init.split(), check=True)
     description.write_text(
