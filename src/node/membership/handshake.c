@@ -22,9 +22,10 @@ struct p2pi_handshake {
     size_t hello_len; /* of the settings */
     int is_draft;
     const char *const *columns;
-    double heartbeat_at; /* time of the last heartbeat of this node */
-    double log_after;    /* seconds after the start at which the missing neighbours are logged next */
-    double waits_since;  /* for p2pi_quorum_waits; NaN: the node has not started */
+    double heartbeat_at;     /* time of the last heartbeat of this node */
+    double log_after;        /* seconds after the start at which the missing neighbours are logged next */
+    double waits_since;      /* for p2pi_quorum_waits; NaN: the node has not started */
+    unsigned char *answered; /* for each neighbour: a welcome has arrived since the last probe */
     p2pi_session of[];
 };
 
@@ -35,7 +36,8 @@ p2pi_handshake_new(p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_hello 
     p2pi_handshake *self = P2PI_COMPONENT(p2pi_handshake, node, .outbox = outbox, .columns = columns, .log_after = 1,
                                           .waits_since = NAN);
 
-    if (self == NULL || copy == NULL)
+    if (self == NULL || copy == NULL ||
+        (self->answered = p2pi_arena_take(node->arena, node->near.degree + 1)) == NULL)
         return NULL;
     self->payload = copy;
     memcpy(copy + P2PI_RUN_BYTES, hello->bytes, hello->len);
@@ -102,8 +104,16 @@ p2pi_handshake_greet_again(p2pi_handshake *self, size_t i)
 void
 p2pi_handshake_probe(p2pi_handshake *self, size_t i)
 {
+    self->answered[i] = 0;
     self->of[i].hello_at = -INFINITY;
     p2pi_handshake_greet_again(self, i);
+}
+
+/* The neighbour replies to a probe with its own hello, too. If that follows the welcome, the handshake is open again. */
+int
+p2pi_handshake_has_answered(const p2pi_handshake *self, size_t i)
+{
+    return self->of[i].greeted && self->answered[i];
 }
 
 void
@@ -134,6 +144,7 @@ p2pi_handshake_welcome(p2pi_handshake *self, const p2pi_node_message *message, p
         return P2PI_NO_CHANGE;
     /* The welcome of another session counts when the hello of that session arrives. */
     h->welcomer = message->header.session;
+    self->answered[message->from] = 1;
     if (h->number != 0 && h->number != h->welcomer)
         return P2PI_NO_CHANGE;
     h->welcomed = 1;

@@ -28,6 +28,8 @@ void p2pi_handshake_greet(p2pi_handshake *self, size_t i);
 void p2pi_handshake_greet_again(p2pi_handshake *self, size_t i);
 /** Do this without a pause after the last hello. A welcome then proves that both directions work. */
 void p2pi_handshake_probe(p2pi_handshake *self, size_t i);
+/** Returns 1 if such a welcome has arrived since the last probe. */
+int p2pi_handshake_has_answered(const p2pi_handshake *self, size_t i);
 /** Forget the session of a neighbour, so that its messages no longer count. */
 void p2pi_handshake_forget(p2pi_handshake *self, size_t i);
 /** Process an event of the connection to a neighbour. */

@@ -125,7 +125,7 @@ is_connected(const p2pi_machine *self, size_t i)
 {
     const double silence = self->node.now - p2pi_failure_detector_received_at(self->failure_detector, i);
 
-    return self->node.edges[i].standing == P2PI_ABSENT && p2pi_handshake_is_done(self->handshake, i) &&
+    return self->node.edges[i].standing == P2PI_ABSENT && p2pi_handshake_has_answered(self->handshake, i) &&
            silence <= p2pi_failure_detector_seconds(self->failure_detector, i);
 }
 
