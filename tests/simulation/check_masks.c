@@ -73,7 +73,7 @@ typedef struct {
     size_t victim;                                  /* is killed after round 2, and starts again; 0: none */
     void (*edit)(void);                             /* changes its table in between */
     int has_killed;
-    int cuts;           /* the link from site 0 to site 1 breaks in round 2 */
+    int cuts, is_cut;   /* the link from site 0 to site 1 breaks in round 2 */
     p2p_random *damage; /* changes a byte of one SUM message in 16; NULL: none */
     frame frames[FRAMES_MAX];
     size_t frame_count;
@@ -124,7 +124,7 @@ record(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *dela
     run *r = user;
     frame *f = &r->frames[r->frame_count++];
 
-    (void)delay;
+    (void)from, (void)delay;
     ck_assert_uint_lt(r->frame_count, FRAMES_MAX);
     ck_ok(p2pi_header_read(&f->header, packet->bytes, packet->len));
     if (r->damage != NULL && f->header.kind == P2PI_SUM && below(r->damage, 16) < 1)
@@ -132,7 +132,19 @@ record(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *dela
             (uint8_t)(1 << (int)below(r->damage, 8));
     f->to = to;
     f->payload = memcpy(malloc(f->header.payload + 1), packet->bytes + P2PI_HEADER_BYTES, f->header.payload);
-    return !(r->cuts && from == 0 && to == 1 && f->header.round >= 2);
+    return 1;
+}
+
+static int
+cut(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    run *r = user;
+    p2pi_header header;
+
+    (void)delay;
+    ck_ok(p2pi_header_read(&header, packet->bytes, packet->len));
+    r->is_cut |= header.round >= 2;
+    return !(r->is_cut && from == 0 && to == 1);
 }
 
 static void
@@ -153,7 +165,7 @@ start(run *r, size_t rank)
                                      .values = 1 };
 
     ck_ok(p2p_simulator_node(r->cluster.simulator, &r->cluster.node[rank], &config));
-    p2pi_sim_set_fate(r->cluster.node[rank]->driver.simulated.network, record, r);
+    p2pi_sim_set_fate(r->cluster.node[rank]->driver.simulated.network, r->cuts ? cut : record, r);
     cluster_wake(&r->cluster, rank, cluster_now(&r->cluster));
 }
 
