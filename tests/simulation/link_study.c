@@ -43,6 +43,7 @@ static const struct {
     { "cold", NULL, "state", "sum" },
     { "cold", NULL, "patience", "auto" },
     { "acold", NULL, "patience", "auto" },
+    { "dyna-cold", NULL, "patience", "auto" },
     { .method = "cold-vi" },
     { .method = "gt" },
     { .method = "choco" },
@@ -81,6 +82,22 @@ draw_method(study *self)
     self->value = families[family].value;
 }
 
+/* Sums need a known step size. */
+static hiding
+hiding_of(const study *self)
+{
+    const int has_sums = self->key != NULL && strcmp(self->key, "state") == 0;
+
+    return has_sums ? HIDES_NOTHING : world_hiding(self->recipe.seed, self->recipe.method);
+}
+
+/* Without mu, the tolerance applies to the relative residual. This one implies the same f - f*. */
+static const char *
+tolerance_text(const study *self)
+{
+    return self->recipe.hides == HIDES_NOTHING ? "1e-12" : "1e-8";
+}
+
 /* If the faults end, the sites wait for each other. Otherwise they give up after 100 rounds without a neighbour. */
 static void
 set_keys(study *self, uint32_t rounds, int waits)
@@ -88,7 +105,7 @@ set_keys(study *self, uint32_t rounds, int waits)
     const char *const keys[] = { "rounds",
                                  self->rounds_text,
                                  "tolerance",
-                                 self->is_exact ? "1e-12" : "0",
+                                 self->is_exact ? tolerance_text(self) : "0",
                                  "search",
                                  "no",
                                  "connect-timeout",
@@ -304,6 +321,7 @@ link_study(uint64_t seed, int verbose)
                         .recipe = { seed, .compressor = "auto", .on_log = verbose ? world_print_log : NULL,
                                     .speedup = SPEEDUP } };
         draw_method(&self);
+        self.recipe.hides = hiding_of(&self);
         if ((st = find_setting(&self)) != P2P_OK && verbose)
             printf("# %s does not run here: %s\n", self.recipe.method, p2p_last_error());
     } while (st == P2P_ENOTSUP || st == P2P_EINVAL);

@@ -170,6 +170,7 @@ survives_faults(uint64_t seed, int verbose, tally *total)
     fault faults[FAULTS_MAX];
     const size_t count = draw_faults(&random, faults);
 
+    r.hides = r.attack == NULL ? world_hiding(seed, r.method) : HIDES_NOTHING;
     r.on_log = verbose ? world_print_log : NULL;
     faults_print(faults, verbose ? count : 0);
     if (episode_run(&r, faults, count, total) == P2P_OK)

@@ -26,6 +26,26 @@ solve(void *user, const double *w, const double *t, double *x)
     return P2P_OK;
 }
 
+static p2p_status
+gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
+{
+    const struct site_data *data = user;
+
+    (void)samples, (void)count;
+    for (size_t k = 0; k < DIM; k++)
+        p2p_vec_set(g, k, data->curvature[k] * (p2p_vec_get(x, k) - data->centre[k]));
+    return P2P_OK;
+}
+
+hiding
+world_hiding(uint64_t seed, const char *method)
+{
+    const int measures =
+        strcmp(method, "cold") == 0 || strcmp(method, "acold") == 0 || strcmp(method, "dyna-cold") == 0;
+
+    return measures ? (hiding)(seed % 3) : HIDES_NOTHING;
+}
+
 /* Ridge regression with one row for each entry. Its regulariser gives the curvature 1. */
 static p2p_status
 problem_of(void *user, size_t site, p2p_problem **out)
@@ -33,10 +53,16 @@ problem_of(void *user, size_t site, p2p_problem **out)
     struct site_data *data = &((world *)user)->data[site];
     double rows[DIM][DIM] = { { 0 } }, labels[DIM];
     const p2p_local_vt local = { sizeof local, .dim = DIM, .budgets = DIM, .equalities = DIM, .solve = solve };
+    const recipe *r = &((world *)user)->recipe;
+    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    const p2p_problem_vt hidden = { sizeof hidden, &layer, 1, .grad = gradient,
+                                    .smoothness = r->hides == HIDES_MU ? 2 : 0 };
     p2p_status st;
 
-    if (is_local(&((world *)user)->recipe))
+    if (is_local(r))
         return p2p_problem_local(out, &local, data);
+    if (r->hides != HIDES_NOTHING)
+        return p2p_problem_callback(out, &hidden, data, P2P_F64);
     for (size_t k = 0; k < DIM; k++) {
         rows[k][k] = sqrt(DIM * (data->curvature[k] - 1));
         labels[k] = DIM * data->curvature[k] * data->centre[k] / rows[k][k];
@@ -82,7 +108,7 @@ draw_data(world *self)
 static int
 has_sums(const recipe *r)
 {
-    return r->attack == NULL && r->keys == NULL &&
+    return r->attack == NULL && r->keys == NULL && r->hides != HIDES_L_AND_MU &&
            (strcmp(r->method, "cold") == 0 || strcmp(r->method, "choco") == 0);
 }
 

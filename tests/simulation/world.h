@@ -16,6 +16,9 @@
 
 enum { SITES = 8, DIM = 6, MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 
+/** The constants that the problem does not tell the sites. */
+typedef enum { HIDES_NOTHING, HIDES_MU, HIDES_L_AND_MU } hiding;
+
 typedef struct {
     uint64_t seed;
     const char *method, *compressor, *topology;
@@ -24,6 +27,7 @@ typedef struct {
     double speedup;     /* divides all times and timeouts that the sites see. Rounds then have fewer ticks */
     /* NULL, or names and values of more keys in turn. The run then ends by itself, and writes no checkpoints. */
     const char *const *keys;
+    hiding hides;
 } recipe;
 
 /** The last report of a site. */
@@ -52,6 +56,9 @@ typedef struct {
     site_report reports[SITES];
     volatile int stop;
 } world;
+
+/** Returns the hiding of a seed. Only the methods that measure their constants in the rounds get any. */
+hiding world_hiding(uint64_t seed, const char *method);
 
 /** ideal: rounds are fast, without attack and checkpoints. Close the world also after a failure. */
 p2p_status world_open(world *self, const recipe *recipe, int ideal);
