@@ -113,6 +113,15 @@ waits_since(const p2pi_machine *self, size_t i)
     return p2pi_inbox_is_late(self->inbox, i) ? p2pi_patience_opened_at(self->patience, i) : self->run.waits_since;
 }
 
+/* With patience, a neighbour may complete the run while this node still computes a gradient. */
+static int
+is_late(const p2pi_machine *self, size_t i)
+{
+    const p2pi_edge_state *edge = &self->node.edges[i];
+
+    return p2pi_inbox_is_late(self->inbox, i) && !(edge->leaving == P2PI_ENDS && edge->finished);
+}
+
 static int
 has_timed_out(p2pi_machine *self, size_t i)
 {
@@ -120,7 +129,7 @@ has_timed_out(p2pi_machine *self, size_t i)
     if (self->node.edges[i].standing == P2PI_AWAITED && !p2pi_handshake_is_done(self->handshake, i) &&
         self->node.now - self->run.waits_since > p2pi_failure_detector_seconds(self->failure_detector, i))
         return p2pi_because(1, "it does not hear this node");
-    return (is_awaited(self, i) || p2pi_inbox_is_late(self->inbox, i)) &&
+    return (is_awaited(self, i) || is_late(self, i)) &&
            p2pi_failure_detector_expired(self->failure_detector, i, waits_since(self, i));
 }
 

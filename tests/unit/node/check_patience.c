@@ -139,6 +139,7 @@ expect_optimum(double distance)
 
 static struct {
     double a[SWARM_MOST][SWARM_DIM], c[SWARM_MOST][SWARM_DIM];
+    int hides; /* 1: the nodes do not know mu; 2: nor L */
 } quadratic;
 
 static p2p_status
@@ -163,6 +164,8 @@ drawn_problem(void *user, size_t rank, p2p_problem **problem)
         table.smoothness = fmax(table.smoothness, quadratic.a[rank][k]);
         table.convexity = fmin(table.convexity, quadratic.a[rank][k]);
     }
+    table.convexity *= quadratic.hides < 1;
+    table.smoothness *= quadratic.hides < 2;
     return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);
 }
 
@@ -186,8 +189,9 @@ suboptimality(size_t rank, size_t nodes)
 
 /* L / mu is about twice the condition. */
 static void
-draw_problem(double condition)
+draw_problem(double condition, int hides)
 {
+    quadratic.hides = hides;
     for (size_t i = 0; i < SWARM_MOST; i++)
         for (size_t k = 0; k < SWARM_DIM; k++) {
             quadratic.a[i][k] = (1 + uniform()) / pow(condition, (double)k / (SWARM_DIM - 1));
@@ -205,6 +209,7 @@ static const char *const variants[][4] = {
     { "method=dyna-cold", "problem=quadratic:dim=40" },
     { "method=acold:prox=l1:lambda=0.1", "problem=quadratic:dim=40" },
     { "method=acold", "problem=quadratic:dim=5000", "rounds=8" },
+    { "method=acold:mu=0", "problem=quadratic:dim=40" },
     { "method=cold", "problem=mlp:hidden=4", "data=sample:heart", "part=8" },
 };
 
@@ -234,10 +239,10 @@ END_TEST
 static const char *const methods[] = { "method=cold", "method=dyna-cold", "method=acold" };
 
 static double
-seconds_with_a_slow_part(const char *patience, size_t method, int link)
+seconds_with_a_slow_part(const char *patience, size_t method, int link, int hides)
 {
     describe(16, KEYS(patience, methods[method], "topology=ring", "tolerance=1e-8", "rounds=10000"));
-    draw_problem(30);
+    draw_problem(30, hides);
     start(drawn_problem);
     if (link)
         net.delay[0][1] = net.delay[1][0] = 0.1;
@@ -252,9 +257,10 @@ seconds_with_a_slow_part(const char *patience, size_t method, int link)
 
 START_TEST(a_slow_node_or_link_does_not_set_the_pace)
 {
-    const double waiting = seconds_with_a_slow_part("patience=never", (size_t)_i / 2, _i % 2);
+    const size_t method = (size_t)_i / 4;
+    const double waiting = seconds_with_a_slow_part("patience=never", method, _i & 1, _i & 2);
 
-    ck_assert_double_lt(seconds_with_a_slow_part("patience=auto", (size_t)_i / 2, _i % 2), waiting / 2);
+    ck_assert_double_lt(seconds_with_a_slow_part("patience=auto", method, _i & 1, _i & 2), waiting / 2);
 }
 END_TEST
 
@@ -377,6 +383,21 @@ START_TEST(all_nodes_end_after_the_last_round)
 }
 END_TEST
 
+/* The node has a late neighbour when its gradient begins to take longer than the timeout and the rest of the run. */
+START_TEST(a_neighbour_that_has_finished_does_not_time_out)
+{
+    describe(6, KEYS("patience=auto", "rounds=100", "round-timeout=1", "round-timeout-most=1"));
+    start(quadratic_of);
+    net.delay[3][2] = 0.1;
+    while (machine(2)->node.round < 20 || !p2pi_inbox_is_late(machine(2)->inbox, 1))
+        ck_assert(p2pi_sim_run_step(run));
+    p2pi_sim_run_pace(run, 2, 1000, 0);
+    run_until(INFINITY);
+    expect_end(P2P_END_ROUNDS);
+    ck_with_log(&out, strstr(out.log, "is gone") == NULL, "%s", "a regular end is logged as a failure");
+}
+END_TEST
+
 START_TEST(a_request_stops_all_nodes)
 {
     describe(6, KEYS("patience=auto", "rounds=1000000"));
@@ -450,6 +471,7 @@ static const char *const codes[][2] = {
     { "method=acold", "compressor=qinf:bits=4" }, { "method=acold", "compressor=identity" }
 };
 static const char *const patiences[] = { "patience=auto", "patience=auto", "patience=0", "patience=30ms" };
+static const char *const known_constants[] = { "L,mu", "L", "none" };
 enum { SLOW_NODE, SLOW_LINK, ALL_SPEEDS, JITTER, STALLS, LOSS, FLAPS, CRASHES, FAULTS };
 static const char *const fault_names[] = { "slow-node", "slow-link", "all-speeds", "jitter",
                                            "stalls",    "loss",      "flaps",      "crashes" };
@@ -509,10 +531,10 @@ run_setting(uint64_t seed, int waits, char name[200])
     net.random = random;
     net.ends_at = 10;
     condition = pow(10, 2 * uniform());
-    draw_problem(condition);
-    snprintf(name, 200, "%d %zu %s %s %s %s %.0f %s+%s", (int)seed, nodes, p2p_swarm_get(swarm, "topology"),
+    draw_problem(condition, (int)(seed % 3));
+    snprintf(name, 200, "%d %zu %s %s %s %s %.0f %s %s+%s", (int)seed, nodes, p2p_swarm_get(swarm, "topology"),
              p2p_swarm_get(swarm, "method"), p2p_swarm_get(swarm, "compressor"), p2p_swarm_get(swarm, "patience"),
-             condition, fault_names[faults[0]], fault_names[faults[1]]);
+             condition, known_constants[quadratic.hides], fault_names[faults[0]], fault_names[faults[1]]);
     start(drawn_problem);
     for (int k = 0; k < 1 + (faults[1] != faults[0]); k++)
         begin_fault(faults[k], nodes);
@@ -557,13 +579,14 @@ patience_suite(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);
     tcase_add_loop_test(tc, the_iterates_are_those_of_waiting, 0, COUNT(variants));
-    tcase_add_loop_test(tc, a_slow_node_or_link_does_not_set_the_pace, 0, 2 * COUNT(methods));
+    tcase_add_loop_test(tc, a_slow_node_or_link_does_not_set_the_pace, 0, 4 * COUNT(methods));
     tcase_add_test(tc, a_game_with_a_given_step_size_needs_no_common_rounds);
     tcase_add_test(tc, a_stalled_node_gets_no_backlog);
     tcase_add_test(tc, a_silent_neighbour_still_times_out);
     tcase_add_test(tc, a_late_neighbour_is_not_silent);
     tcase_add_test(tc, minibatches_reach_about_the_same_floor);
     tcase_add_loop_test(tc, all_nodes_end_after_the_last_round, 0, 4);
+    tcase_add_test(tc, a_neighbour_that_has_finished_does_not_time_out);
     tcase_add_loop_test(tc, a_request_stops_all_nodes, 0, 6);
     tcase_add_test(tc, a_changed_step_size_keeps_the_method_exact);
     tcase_add_loop_test(tc, a_swarm_resumes_from_its_checkpoints, 0, COUNT(methods));
