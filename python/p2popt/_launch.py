@@ -13,7 +13,7 @@ import weakref
 from typing import Any, Callable, Iterator, Sequence
 
 from ._library import ffi, lib, sized, text
-from .errors import InvalidArgument, Timeout, check
+from .errors import InvalidArgument, Refused, Timeout, check
 
 Gather = Callable[[bytes], Sequence[bytes]]
 
@@ -154,7 +154,7 @@ class StoreGather:
     """An all-gather through a store of torch, which may still have the keys of processes before a restart.
 
     Rank 0 opens each all-gather with a new number, and closes it when all cards are there. Each other rank joins the
-    newest number, unless an earlier process of its rank has done so.
+    newest number while it is open. Its card replaces that of an earlier process of its rank.
     """
 
     store: Any
@@ -164,21 +164,35 @@ class StoreGather:
 
     def __call__(self, card: bytes) -> list[bytes]:
         deadline = time.monotonic() + self.seconds
-        joined = None
+        joined = claim = 0
         newest = self.store.add("opened", int(self.rank == 0))
-        while joined is None or not self._is_closed(joined):
-            if newest not in (0, joined) and self.store.add(f"{newest}/claims/{self.rank}", 1) == 1:
-                joined = newest
-                self.store.set(f"{joined}/card/{self.rank}", card)
-                self.store.add(f"{joined}/cards", 1)
+        while (cards := self._result(joined, len(card))) is None or cards[self.rank] != card:
+            if joined and self.store.add(f"{joined}/claims/{self.rank}", 0) > claim:
+                raise Refused(f"another process has the same rank {self.rank}: give each process its own rank")
+            if newest not in (0, joined) and not self.store.add(f"{newest}/closed", 0):
+                joined, claim = newest, self._join(newest, card)
             elif time.monotonic() > deadline:
                 late = f"not all of the {self.nodes} ranks have started within {self.seconds:g} s"
                 raise Timeout(f"{late}: raise connect_timeout")
             else:
                 time.sleep(0.02)
             newest = self.store.add("opened", 0)
-        return [self.store.get(f"{joined}/card/{rank}") for rank in range(self.nodes)]
+        return cards
 
-    def _is_closed(self, number: int) -> bool:
-        closes = self.rank == 0 and self.store.add(f"{number}/cards", 0) == self.nodes
-        return self.store.add(f"{number}/closed", int(closes)) > 0
+    def _join(self, number: int, card: bytes) -> int:
+        """Return how many processes of this rank have joined."""
+        claim = self.store.add(f"{number}/claims/{self.rank}", 1)
+        self.store.set(f"{number}/card/{self.rank}", card)
+        if self.store.add(f"{number}/counted/{self.rank}", 1) == 1:
+            self.store.add(f"{number}/cards", 1)
+        return claim
+
+    def _result(self, number: int, length: int) -> list[bytes] | None:
+        """A card can change at any time, so all ranks take the copy that rank 0 has made."""
+        if self.rank == 0 and self.store.add(f"{number}/cards", 0) == self.nodes:
+            self.store.set(f"{number}/all", b"".join(self.store.get(f"{number}/card/{i}") for i in range(self.nodes)))
+            self.store.add(f"{number}/closed", 1)
+        if not self.store.add(f"{number}/closed", 0):
+            return None
+        cards = self.store.get(f"{number}/all")
+        return [cards[i * length : (i + 1) * length] for i in range(self.nodes)]

@@ -142,13 +142,34 @@ def test_the_store_may_have_the_cards_of_ranks_before_a_restart(earlier):
             assert earlier == 1
 
     def new(rank):
-        if rank == 0 and earlier:  # rank 1 sees the old keys first
-            wait_until(lambda: store.add("1/claims/1", 0) >= earlier)
+        if rank == 0 and earlier == 1:  # rank 1 joins the old all-gather first
+            wait_until(lambda: store.add("1/claims/1", 0) == 1)
         return StoreGather(store, rank, 2, PATIENCE)(b"new %d" % rank)
 
     if earlier:
         in_threads(old, earlier)
     assert in_threads(new, 2) == [[b"new 0", b"new 1"]] * 2
+
+
+@pytest.mark.parametrize("is_alive", [False, True])
+def test_a_rank_replaces_its_earlier_process_in_the_store(is_alive):
+    store = Store()
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+
+        def start(rank, card, seconds=PATIENCE):
+            process = pool.submit(StoreGather(store, rank, 3, seconds), card)
+            wait_until(lambda: dict.get(store, f"1/card/{rank}") == card)
+            return process
+
+        first = start(0, b"new 0")
+        with pytest.raises(p2popt.Refused if is_alive else p2popt.Timeout):
+            old = start(1, b"old 1", PATIENCE if is_alive else 0)
+            if not is_alive:
+                old.exception()
+            second = start(1, b"new 1")
+            old.result()
+        third = start(2, b"new 2")
+        assert first.result() == second.result() == third.result() == [b"new 0", b"new 1", b"new 2"]
 
 
 def test_a_swarm_has_one_node_at_a_time():

@@ -9,6 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Seconds: for which two processes may claim one rank, and in which the knock of a dead one may still arrive. */
+enum { CONTEST = 2 * P2PI_MEETING_SILENCE, IN_TRANSIT = 1 };
+
 static size_t
 capacity(const p2pi_guest_list *self)
 {
@@ -202,8 +205,22 @@ admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
     return now < ticket->expiry ? arrive(self, *rank, knock) : P2PI_REFUSED_EXPIRED;
 }
 
+/* A rank that starts again has a new key. It gets its place when the first process is silent, or is refused. */
 static p2pi_admission
-admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, size_t *rank)
+contest(p2pi_place *place, double now)
+{
+    if (now >= place->contested_until)
+        place->contested_until = now + CONTEST;
+    if (place->heard > place->contested_until - CONTEST + IN_TRANSIT) {
+        place->contested_until = 0;
+        return P2PI_REFUSED_RANK;
+    }
+    place->knock.stance = P2PI_GUEST_WAITS;
+    return P2PI_UNDECIDED;
+}
+
+static p2pi_admission
+admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
 {
     if (sodium_memcmp(self->secret, knock->secret, P2PI_SECRET_BYTES) != 0)
         return P2PI_REFUSED_UNKNOWN;
@@ -211,14 +228,16 @@ admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, size_t *rank)
         return P2PI_REFUSED_NODES;
     if ((*rank = knock->rank) < self->first || *rank >= self->nodes)
         return P2PI_REFUSED_RANK;
-    return holds(self, *rank, knock) ? P2PI_ADMITTED : arrive(self, *rank, knock);
+    if (holds(self, *rank, knock))
+        return P2PI_ADMITTED;
+    return is_available(&self->places[*rank]) ? arrive(self, *rank, knock) : contest(&self->places[*rank], now);
 }
 
 p2pi_admission
 p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
 {
     const p2pi_admission refusal =
-        self->secret != NULL ? admit_by_secret(self, knock, rank) : admit_by_ticket(self, knock, now, rank);
+        self->secret != NULL ? admit_by_secret(self, knock, now, rank) : admit_by_ticket(self, knock, now, rank);
     p2pi_place *place;
 
     if (refusal != P2PI_ADMITTED)
@@ -230,6 +249,8 @@ p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now
     cancel(&place->open, P2PI_REFUSED_WITHDRAWN);
     place->is_absent = 0;
     place->knock = *knock;
+    if (now < place->contested_until && knock->stance == P2PI_GUEST_AGREES)
+        place->knock.stance = P2PI_GUEST_WAITS;
     place->heard = now;
     return P2PI_ADMITTED;
 }

@@ -27,6 +27,7 @@ typedef struct {
     p2pi_knock knock; /* the latest one */
     p2pi_caller caller;
     double heard;
+    double contested_until; /* another process claims the rank, so the guest does not count as ready */
     int is_approved, is_absent;
     p2pi_issued_ticket *used, *open; /* each may be NULL */
 } p2pi_place;

@@ -60,7 +60,8 @@ typedef enum {
     P2PI_REFUSED_RANK,
     P2PI_REFUSED_ENDED,
     P2PI_REFUSED_GENERATION,
-    P2PI_REFUSALS
+    P2PI_REFUSALS,
+    P2PI_UNDECIDED /* the guest gets no reply, and knocks again */
 } p2pi_admission;
 
 /** What has happened, and what the guest can do. */

@@ -110,14 +110,15 @@ answer_all(reception *self)
 static void
 send_refusal(reception *self, const p2pi_caller *to, p2pi_admission refusal)
 {
-    p2pi_door_send(self->door, to, &(p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = refusal });
+    if (refusal != P2PI_UNDECIDED)
+        p2pi_door_send(self->door, to, &(p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = refusal });
 }
 
 static void
 refuse(reception *self, const p2pi_delivery *delivery, p2pi_admission refusal)
 {
     send_refusal(self, &delivery->from, refusal);
-    if (refusal != P2PI_REFUSED_BY_INVITER && self->refusals++ < REFUSALS)
+    if (refusal != P2PI_REFUSED_BY_INVITER && refusal != P2PI_UNDECIDED && self->refusals++ < REFUSALS)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "a guest at %s was refused: %s",
                          delivery->address[0] != '\0' ? delivery->address : "the relay",
                          p2pi_refusal_reason(refusal));

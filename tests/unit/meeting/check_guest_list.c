@@ -141,9 +141,22 @@ START_TEST(ranks_that_share_a_secret_state_their_places)
     ck_assert_int_eq(knock_as(0, 3, "a", secret, 0), P2PI_REFUSED_RANK);
     ck_assert_int_eq(knock_as(3, 3, "a", secret, 0), P2PI_REFUSED_RANK);
     ck_assert_int_eq(knock_as(2, 3, "a", secret, 0), P2PI_ADMITTED);
-    ck_assert_int_eq(knock_as(2, 3, "b", secret, 1), P2PI_REFUSED_RANK);
-    ck_assert_ptr_null(issue(20));
-    ck_assert_int_eq(knock_as(2, 3, "restarted", secret, 20), P2PI_ADMITTED);
+}
+END_TEST
+
+START_TEST(a_rank_replaces_its_dead_self_but_no_live_process)
+{
+    const uint8_t *secret = list.secret = (const uint8_t *)"0123456789abcdef";
+
+    ck_assert_int_eq(knock_as(2, 3, "first", secret, 0), P2PI_ADMITTED);
+    ck_assert_int_eq(knock_as(2, 3, "twin", secret, 1), P2PI_UNDECIDED);
+    ck_assert_int_eq(knock_as(2, 3, "first", secret, 2.5), P2PI_ADMITTED);
+    ck_assert_int_eq(knock_as(2, 3, "twin", secret, 3), P2PI_REFUSED_RANK);
+    ck_assert_int_eq(knock_as(2, 3, "restarted", secret, 4), P2PI_UNDECIDED);
+    ck_assert_int_eq(knock_as(2, 3, "first", secret, 4.1), P2PI_ADMITTED); /* it was in transit */
+    ck_assert_int_eq(knock_as(2, 3, "restarted", secret, 5), P2PI_UNDECIDED);
+    ck_assert_ptr_null(issue(13));
+    ck_assert_int_eq(knock_as(2, 3, "restarted", secret, 13), P2PI_ADMITTED);
     ck_assert_str_eq(cards[2].public_key, "restarted");
 }
 END_TEST
@@ -162,6 +175,7 @@ guest_list_suite(void)
     tcase_add_test(tc, a_silent_guest_does_not_block_its_endpoint);
     tcase_add_test(tc, the_number_of_tickets_is_limited);
     tcase_add_test(tc, ranks_that_share_a_secret_state_their_places);
+    tcase_add_test(tc, a_rank_replaces_its_dead_self_but_no_live_process);
     suite_add_tcase(s, tc);
     return s;
 }
