@@ -117,6 +117,7 @@ once = \
 	%D%/swarm/daemon.sh \
 	%D%/swarm/endings.sh \
 	%D%/swarm/masked_runs.sh \
+	%D%/swarm/withdrawals.sh \
 	%D%/swarm/own_data.sh \
 	%D%/swarm/admit.sh \
 	%D%/swarm/names.sh \

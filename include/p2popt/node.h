@@ -212,7 +212,7 @@ typedef struct {
 } p2p_report;
 
 /**
- * Called on the node's thread, between two rounds, and at the end of the run.
+ * Called on the node's thread, between two rounds, and at the end, before the node serves neighbours that lag.
  *
  * A node whose run ends before its first round sends no report: it has no iterate. p2p_node_end returns how it ended.
  */
@@ -303,8 +303,8 @@ typedef struct {
 /**
  * Make a node: check everything, read its data, build the method, bind the socket.
  *
- * It calls no callback. The endpoint selects the transport: tcp://HOST:PORT or ipc://PATH. If the name HOST has no
- * address of this machine yet, the running node waits for one, for up to connect-timeout.
+ * It calls no callback. If the host name of the endpoint has no address yet, the running node waits for one, for up to
+ * connect-timeout. After an error, it tries for up to 10 s to tell the neighbours; see "Waits" in p2popt-node(1).
  * @return P2P_OK; P2P_EINVAL, P2P_EPARSE, P2P_ENOTSUP (the message names the value and what is allowed); P2P_EIO
  *         (data, address in use); P2P_ENOMEM.
  */

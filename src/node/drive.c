@@ -78,17 +78,18 @@ peer_of(const p2p_swarm *swarm, uint32_t rank, int in_process)
 
 /* An I/O thread copies and encrypts for whole connections, and each neighbour has two of them. */
 static size_t
-count_helpers(const p2pi_driver *self, const p2p_node_config *config, size_t degree)
+count_helpers(p2pi_link_limits limits, const p2p_node_config *config, size_t degree)
 {
     const size_t threads = p2pi_swarm_threads(config->swarm, config->rank, config->threads);
 
-    if (self->limits.longest < HELPED_MIN || degree == 0)
+    if (limits.longest < HELPED_MIN || degree == 0)
         return 0;
     return (threads < 2 * degree ? threads : 2 * degree) - 1;
 }
 
 p2p_status
-p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
+p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p2pi_link_limits limits,
+                p2pi_link_client client)
 {
     const p2pi_description *v = &config->swarm->values;
     const p2p_neighbourhood near = p2p_topology_at(config->swarm->layout->topology, config->rank);
@@ -107,13 +108,13 @@ p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
         .identity = context == NULL && v->security == P2PI_SECURITY_CURVE ? config->identity : NULL,
         .member_count = count,
         .members = members,
-        .message_bound = self->limits.longest,
-        .burst = self->limits.burst,
-        .helpers = count_helpers(self, config, near.degree),
+        .message_bound = limits.longest,
+        .burst = limits.burst,
+        .helpers = count_helpers(limits, config, near.degree),
         .linger = fmin(v->round_timeout, 60),
         .timeout = v->round_timeout,
         .direct = config->swarm->is_launched,
-        .client = p2pi_machine_client(self->machine),
+        .client = client,
     };
     p2p_status st = peers != NULL && members != NULL ? P2P_OK : p2pi_fail_memory("node", near.degree * sizeof *peers);
 
@@ -121,10 +122,21 @@ p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
         peers[i] = peer_of(config->swarm, near.peers[i], context != NULL);
         peers[i].relay = p2pi_swarm_relay_between(config->swarm, config->rank, near.peers[i]);
     }
-    if (st == P2P_OK && (st = p2pi_zmq_open(&self->link, &zmq)) == P2P_OK)
-        p2pi_machine_attach(self->machine, self->link);
+    if (st == P2P_OK)
+        st = p2pi_zmq_open(out, &zmq);
     free(members);
     free(peers);
+    return st;
+}
+
+p2p_status
+p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
+{
+    const p2p_status st =
+        p2pi_drive_link(&self->link, config, context, self->limits, p2pi_machine_client(self->machine));
+
+    if (st == P2P_OK)
+        p2pi_machine_attach(self->machine, self->link);
     return st;
 }
 
@@ -250,7 +262,7 @@ compute(p2pi_driver *self, double now)
 static p2p_event_kind
 outcome(p2pi_driver *self, int busy)
 {
-    if (p2pi_machine_look(self->machine).end != P2P_END_NONE)
+    if (p2pi_machine_look(self->machine).has_ended)
         return P2P_EVENT_END;
     if (p2pi_machine_look(self->machine).round != self->round) {
         self->round = p2pi_machine_look(self->machine).round;
@@ -291,7 +303,7 @@ p2pi_drive_step(p2pi_driver *self, int max_wait, int *due)
     int worked, got = 0;
 
     obey_requests(self, now);
-    if (p2pi_machine_look(self->machine).end != P2P_END_NONE)
+    if (p2pi_machine_look(self->machine).has_ended)
         return P2P_EVENT_END;
     if (self->simulated.network != NULL)
         return step_simulated(self, now);

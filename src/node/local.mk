@@ -2,6 +2,7 @@ libcore_la_SOURCES += \
 	%D%/any_thread.c \
 	%D%/attaching.c \
 	%D%/drive.c %D%/drive.h \
+	%D%/failed_start.c %D%/failed_start.h \
 	%D%/enquiry.c \
 	%D%/node.c \
 	%D%/own_loop.c %D%/own_loop.h \
@@ -55,6 +56,7 @@ libcore_la_SOURCES += \
 	%D%/membership/missing.c %D%/membership/missing.h \
 	%D%/membership/quarantine.c %D%/membership/quarantine.h \
 	%D%/membership/readmission.c %D%/membership/readmission.h \
+	%D%/membership/withdrawals.c %D%/membership/withdrawals.h \
 	%D%/membership/redial.c %D%/membership/redial.h \
 	%D%/membership/round_skip.c %D%/membership/round_skip.h \
 	%D%/protocol/arrivals.c \

@@ -1,6 +1,7 @@
 /* Makes and destroys one node of a swarm of processes. */
 #include "base/fail.h"
 #include "base/host.h"
+#include "node/failed_start.h"
 #include "node/preflight.h"
 #include "node/run_count.h"
 #include "node/stepping.h"
@@ -8,9 +9,11 @@
 #include "transport/endpoint.h"
 #include "transport/zmq/zmq_link.h"
 
+#include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <pthread.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -64,16 +67,38 @@ check_link(const p2p_node_config *config)
     return st == P2P_OK ? check_keys(config) : st;
 }
 
+/* Without own tables, invalid settings are those of the description, and each node finds them itself. */
+static int
+is_local_failure(const p2p_swarm *swarm, p2p_status status)
+{
+    return (swarm->values.shard.traits & P2P_SPEC_OWN_TABLES) || (status != P2P_EINVAL && status != P2P_ENOTSUP);
+}
+
+/* Returns the status, and keeps the last error. */
+static p2p_status
+withdraw(const p2p_node_config *config, p2p_status status, p2pi_cause cause)
+{
+    char error[1024];
+
+    snprintf(error, sizeof error, "%s", p2p_last_error());
+    if (p2pi_swarm_layout(config->swarm) == P2P_OK && config->rank < p2p_swarm_size(config->swarm) &&
+        is_local_failure(config->swarm, status) && check_link(config) == P2P_OK)
+        p2pi_failed_start_announce(config, cause != P2PI_NO_CAUSE ? cause : p2pi_cause_of(status));
+    return p2p_fail(status, "%s", error);
+}
+
 static p2p_status
 open_link(p2p_node *self, const p2p_node_config *config)
 {
     p2p_status st = check_link(config);
+    p2pi_cause cause;
 
-    if (st == P2P_OK)
-        st = p2pi_machine_guard(self->driver.machine, config);
-    if (st == P2P_OK && (st = p2pi_drive_open(&self->driver, config, NULL)) != P2P_OK)
-        st = p2pi_fail_context(st, "node %zu", config->rank);
-    return st;
+    if (st != P2P_OK)
+        return st;
+    if ((st = p2pi_machine_guard(self->driver.machine, config, &cause)) != P2P_OK)
+        return withdraw(config, st, cause);
+    st = p2pi_drive_open(&self->driver, config, NULL);
+    return st == P2P_OK ? st : p2pi_fail_context(st, "node %zu", config->rank);
 }
 
 static p2p_status
@@ -117,7 +142,7 @@ set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_
     if ((st = p2pi_turns_new(&self->turns)) != P2P_OK ||
         (st = make_machine(self, *config, network == NULL)) != P2P_OK ||
         (st = p2pi_machine_health_record(self->driver.machine)) != P2P_OK)
-        return st;
+        return network == NULL ? withdraw(config, st, P2PI_NO_CAUSE) : st;
     if (network != NULL)
         return p2pi_drive_join(&self->driver, config, network);
     if ((st = open_link(self, config)) != P2P_OK)
@@ -151,6 +176,16 @@ p2p_node_new(p2p_node **out, const p2p_node_config *given)
     *out = NULL;
     st = p2pi_config_take(&config, given);
     return st == P2P_OK ? p2pi_node_new(out, &config, NULL, p2pi_run_count(config.swarm, config.rank)) : st;
+}
+
+void
+p2p_node_withdraw(const p2p_node_config *given, p2p_status status)
+{
+    P2PI_NO_CANCEL;
+    p2p_node_config config;
+
+    if (p2pi_config_take(&config, given) == P2P_OK)
+        withdraw(&config, status, P2PI_NO_CAUSE);
 }
 
 p2p_status

@@ -33,7 +33,7 @@ first_new_rank(const p2p_swarm *swarm)
 static void
 compare_runs(p2pi_consent *self, const p2pi_run_facts *before, size_t old_sites)
 {
-    if (has_other_rows(&self->facts, before))
+    if ((self->has_other_rows = has_other_rows(&self->facts, before)))
         snprintf(self->why, sizeof self->why,
                  "the table has changed since the last run of the record (%zu rows, now %zu), so the other sites can "
                  "compute the sums of the changed rows as the difference of the two runs",
@@ -61,7 +61,7 @@ p2pi_consent_find(p2pi_consent *out, const p2p_node_config *config, const p2pi_s
     p2pi_run_facts before = { 0 };
     p2p_status st;
 
-    *out = (p2pi_consent){ "", { 0 } };
+    *out = (p2pi_consent){ .why = "" };
     if (config->record != NULL) {
         p2pi_run_facts_of(&out->facts, config->swarm, scan);
         if ((st = p2pi_site_record_last_run(config->record, config->swarm, config->rank, &before)) != P2P_OK)

@@ -9,6 +9,7 @@
 typedef struct {
     char why[400];        /* "": the run needs no consent */
     p2pi_run_facts facts; /* of this run; only with a record */
+    int has_other_rows;   /* this is the reason */
 } p2pi_consent;
 
 /**

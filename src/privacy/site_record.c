@@ -219,7 +219,7 @@ static int
 may_depend_on_rows(p2pi_kind kind)
 {
     return kind != P2PI_HELLO && kind != P2PI_WELCOME && kind != P2PI_REFUSE && kind != P2PI_BYE &&
-           kind != P2PI_HEARTBEAT && kind != P2PI_HEALTH;
+           kind != P2PI_HEARTBEAT && kind != P2PI_HEALTH && kind != P2PI_WITHDRAWAL;
 }
 
 /* rest: the last members of the object. Returns 0 after an error. */
@@ -249,8 +249,9 @@ p2pi_site_record_announce(p2pi_site_record *self, size_t receiver, const uint8_t
 
     if (self == NULL || (t = tally_of(self, receiver, kind = kind_of(message, len)))->is_announced)
         return 1;
-    return t->is_announced = write_line(self, "first", receiver, kind,
-                                        may_depend_on_rows(kind) ? "\"from_rows\":true" : "\"from_rows\":false");
+    t->is_announced = write_line(self, "first", receiver, kind,
+                                 may_depend_on_rows(kind) ? "\"from_rows\":true" : "\"from_rows\":false");
+    return t->is_announced || kind == P2PI_BYE || kind == P2PI_WITHDRAWAL;
 }
 
 void

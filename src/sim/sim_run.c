@@ -146,7 +146,7 @@ settle(p2pi_sim_run *self, size_t rank)
     compute(self, rank, now);
     p2pi_machine_time_waits(a->machine, clock_of(self, rank));
     due = p2pi_machine_due(a->machine) - a->ahead;
-    if (p2pi_machine_look(a->machine).end == P2P_END_NONE) {
+    if (!p2pi_machine_look(a->machine).has_ended) {
         if (due < a->tick_at) {
             a->tick_at = due;
             note(self, p2pi_sim_wake(self->network, (uint32_t)rank, WAKE_TICK, due));

@@ -364,6 +364,29 @@ p2pi_rank_read(const uint8_t *bytes, size_t len, size_t nodes, uint32_t *rank)
 }
 
 size_t
+p2pi_withdrawal_write(uint8_t *out, p2pi_withdrawal withdrawal)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, withdrawal.rank, 4);
+    p2pi_write_uint(&w, withdrawal.cause, 1);
+    return (size_t)(w.at - out);
+}
+
+p2p_status
+p2pi_withdrawal_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_withdrawal *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+    const uint32_t rank = (uint32_t)p2pi_read_uint(&r, 4), cause = (uint32_t)p2pi_read_uint(&r, 1);
+
+    if (rank >= nodes || cause >= P2PI_CAUSES)
+        return p2p_fail(P2P_EPROTO, "withdrawal of node %u with cause %u: expected 0 to %zu, and 0 to %d", rank,
+                        cause, nodes - 1, P2PI_CAUSES - 1);
+    *out = (p2pi_withdrawal){ rank, (p2pi_cause)cause };
+    return finished(&r, "withdrawal");
+}
+
+size_t
 p2pi_skip_write(uint8_t *out, const p2pi_skip *skip)
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);

@@ -134,6 +134,29 @@ p2p_status p2pi_edge_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_e
 size_t p2pi_rank_write(uint8_t *out, uint32_t rank);
 p2p_status p2pi_rank_read(const uint8_t *bytes, size_t len, size_t nodes, uint32_t *rank);
 
+/** Why a node does not take part. A cause has a fixed text, so it reveals no data. */
+typedef enum {
+    P2PI_NO_CAUSE,
+    P2PI_CAUSE_OTHER,
+    P2PI_CAUSE_INTERRUPT,
+    P2PI_CAUSE_CONSENT,
+    P2PI_CAUSE_CHANGED_TABLE,
+    P2PI_CAUSE_CONTENT,
+    P2PI_CAUSE_FILE,
+    P2PI_CAUSE_MISMATCH,
+    P2PI_CAUSE_MEMORY,
+    P2PI_CAUSES
+} p2pi_cause;
+
+/** WITHDRAWAL. Without a cause, it confirms the withdrawal of its receiver. */
+typedef struct {
+    uint32_t rank;
+    p2pi_cause cause;
+} p2pi_withdrawal;
+
+size_t p2pi_withdrawal_write(uint8_t *out, p2pi_withdrawal withdrawal);
+p2p_status p2pi_withdrawal_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_withdrawal *out);
+
 /** SKIP: the nodes do round `to` instead of round `at`. */
 typedef struct {
     uint32_t at, to;

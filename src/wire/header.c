@@ -36,6 +36,7 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_ROSTER] = "roster",
     [P2PI_ATTACHMENT] = "attachment",
     [P2PI_SUM] = "sum",
+    [P2PI_WITHDRAWAL] = "withdrawal",
 };
 
 const char *

@@ -2,13 +2,18 @@ world_sources = %D%/episode.c %D%/episode.h %D%/faults.c %D%/faults.h %D%/invari
 	%D%/scratch_folder.c %D%/scratch_folder.h %D%/world.c %D%/world.h
 world_ldflags = $(AM_LDFLAGS) -Wl,--wrap=fsync,--wrap=p2pi_checkpoint_save
 
-check_PROGRAMS += check_hospitals check_masks simulation
-TESTS += check_hospitals check_masks
+check_PROGRAMS += check_hospitals check_last_steps check_masks simulation
+TESTS += check_hospitals check_last_steps check_masks
 check_hospitals_SOURCES = %D%/check_hospitals.c $(world_sources)
 check_hospitals_CPPFLAGS = $(unit_cppflags)
 check_hospitals_CFLAGS = $(unit_cflags)
 check_hospitals_LDADD = $(unit_ldadd)
 check_hospitals_LDFLAGS = $(world_ldflags)
+check_last_steps_SOURCES = %D%/check_last_steps.c %D%/cluster.c %D%/cluster.h %D%/random_choice.h \
+	%D%/site_tables.c %D%/site_tables.h
+check_last_steps_CPPFLAGS = $(unit_cppflags)
+check_last_steps_CFLAGS = $(unit_cflags)
+check_last_steps_LDADD = $(unit_ldadd)
 check_masks_SOURCES = %D%/check_masks.c %D%/cluster.c %D%/cluster.h %D%/random_choice.h
 check_masks_CPPFLAGS = $(unit_cppflags)
 check_masks_CFLAGS = $(unit_cflags)

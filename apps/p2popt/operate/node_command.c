@@ -47,6 +47,9 @@ typedef struct {
     p2p_site_share *shares; /* those of `last`, with space for all nodes */
     last_model model;
     node_estimate estimate; /* for the model file */
+    node_outcome outcome;   /* from keep_results */
+    uint32_t rank;
+    int has_kept, written; /* the exit status of keep_results */
     int advised, gives_up;
     int replaces; /* an earlier result need not be kept */
     int missed;   /* a tolerance was set and not met, or a launched run is incomplete */
@@ -156,9 +159,8 @@ stop_if_incomplete(node_run *run, const p2p_report *r)
 }
 
 static void
-on_report(void *user, const p2p_report *r)
+show_report(node_run *run, const p2p_report *r)
 {
-    node_run *run = user;
     char time[LOG_TIME];
 
     run->last = *r;
@@ -185,6 +187,71 @@ on_report(void *user, const p2p_report *r)
                 r->verdict.figure);
     fprintf(stderr, "  %s sent  %zu of %zu neighbours  %s\n", p2p_quantity_format(P2P_SIZE, (double)r->bytes_out).s,
             r->neighbours - r->absent, r->neighbours, p2p_quantity_format(P2P_TIME, r->seconds).s);
+}
+
+static int
+report_failure(const node_run *run, p2p_status st)
+{
+    if (run->request->report_fd >= 0) {
+        report_pipe_failure(run->request->report_fd, st, p2p_last_error());
+        return EXIT_RUN;
+    }
+    dashboard_log(run->request->page.board, 0, NO_RANK, p2p_last_error());
+    log_file_failure(node_command.name, p2p_last_error());
+    return command_failure(&node_command, st);
+}
+
+/* Returns an exit status. A node that was stopped before the first round has no results. */
+static int
+write_results(node_run *run, const node_outcome *outcome)
+{
+    const p2p_view x = outcome->x;
+    char path[4200];
+    int status = EXIT_OK;
+    p2p_status st;
+
+    if (run->request->output == NULL || x.data == NULL)
+        return EXIT_OK;
+    if (!run->replaces && (st = earlier_result_keep(run->request->output, run->request->rank)) != P2P_OK)
+        status = report_failure(run, st);
+    snprintf(path, sizeof path, "%s/node-%zu.npy", run->request->output, run->request->rank);
+    if ((st = output_commit_with(&run->metrics, &(p2p_array){ (void *)x.data, x.dim, 1, 1, x.type }, path)) != P2P_OK)
+        status = report_failure(run, st);
+    if ((st = node_model_write(outcome, run->request->output)) != P2P_OK)
+        status = report_failure(run, st);
+    return status;
+}
+
+static void
+keep_results(node_run *run)
+{
+    const node_estimate saved = { node_model_saved_estimate(running, &run->last), run->last.round };
+    const node_estimate estimate = isnan(run->estimate.value) ? saved : run->estimate;
+    node_outcome *outcome = &run->outcome;
+
+    run->has_kept = 1;
+    run->rank = (uint32_t)run->request->rank;
+    *outcome = (node_outcome){
+        running, run->swarm, &run->last, &run->failed, node_reached(running, run->swarm), .estimate = estimate
+    };
+    outcome->shares =
+        (site_shares){ .aggregator = run->swarm != NULL ? p2p_swarm_get(run->swarm, "aggregator") : NULL,
+                       .attack = run->request->byzantine,
+                       .of = run->last.shares,
+                       .count = run->last.share_count,
+                       .observer = &run->rank,
+                       .swarm = run->swarm };
+    node_model_choose(outcome, &run->model);
+    run->written = write_results(run, outcome);
+}
+
+/* The result is written before the node serves its neighbours, and before it waits for its last messages to leave. */
+static void
+on_report(void *user, const p2p_report *r)
+{
+    show_report(user, r);
+    if (r->end == P2P_END_TOLERANCE || r->end == P2P_END_ROUNDS)
+        keep_results(user);
 }
 
 static void
@@ -354,6 +421,33 @@ find_place(node_run *run, p2p_node_config *config, p2p_identity *identity)
     return st;
 }
 
+/* A second process of a running node must not withdraw it. p2popt run ends its other nodes itself. */
+static p2p_status
+prepare_files(node_run *run, p2p_node_config *config)
+{
+    node_request *request = run->request;
+    const int is_second = request->output != NULL && !request->is_launched && folder_is_locked(request->output);
+    p2p_status st = saving_prepare(&request->saving, config);
+
+    if (st == P2P_OK && (st = open_folders(run)) == P2P_OK && config->values)
+        st = node_validation_open(&run->validation, run->swarm);
+    if (st != P2P_OK && !is_second && request->report_fd < 0)
+        p2p_node_withdraw(config, st);
+    return st;
+}
+
+/* The node has closed its socket, so the withdrawal binds the endpoint again. */
+static void
+withdraw_node(p2p_node_config config, p2p_status status)
+{
+    char error[1024];
+
+    snprintf(error, sizeof error, "%s", p2p_last_error());
+    p2p_node_disconnect(running, 0);
+    config.listen_fd = 0;
+    p2p_node_withdraw(&config, p2p_fail(status, "%s", error));
+}
+
 static p2p_status
 run_node(node_run *run)
 {
@@ -376,14 +470,13 @@ run_node(node_run *run)
         return st;
     config.swarm = run->swarm;
     run->missed = node_has_tolerance(run->swarm) || run->request->is_launched;
-    if ((st = find_place(run, &config, &identity)) == P2P_OK)
-        st = saving_prepare(&run->request->saving, &config);
+    st = find_place(run, &config, &identity);
     site_prepare(&run->request->site, run->request->output, &config);
     reading = run;
     signals_catch(run->request->report_fd >= 0 || run->request->is_launched ? on_signal_of_run : on_signal);
     signals_ignore_broken_pipes();
-    if (st == P2P_OK && (st = open_folders(run)) == P2P_OK && config.values)
-        st = node_validation_open(&run->validation, run->swarm);
+    if (st == P2P_OK)
+        st = prepare_files(run, &config);
     config.validation = run->validation.problem;
     if (st == P2P_OK)
         st = p2p_node_new(&node, &config);
@@ -393,44 +486,13 @@ run_node(node_run *run)
         st = open_services(run, node);
     if (st == P2P_OK && run->request->page.wanted)
         st = open_page(run, node, config.identity);
+    if (st != P2P_OK && node != NULL)
+        withdraw_node(config, st);
     p2p_identity_clear(&identity);
     p2p_identity_clear(&run->request->launch.place.identity);
     if (st == P2P_OK)
         st = p2p_node_run(node);
     return st;
-}
-
-static int
-report_failure(const node_run *run, p2p_status st)
-{
-    if (run->request->report_fd >= 0) {
-        report_pipe_failure(run->request->report_fd, st, p2p_last_error());
-        return EXIT_RUN;
-    }
-    dashboard_log(run->request->page.board, 0, NO_RANK, p2p_last_error());
-    log_file_failure(node_command.name, p2p_last_error());
-    return command_failure(&node_command, st);
-}
-
-/* Returns an exit status. A node that was stopped before the first round has no results. */
-static int
-write_results(node_run *run, const node_outcome *outcome)
-{
-    const p2p_view x = outcome->x;
-    char path[4200];
-    int status = EXIT_OK;
-    p2p_status st;
-
-    if (run->request->output == NULL || x.data == NULL)
-        return EXIT_OK;
-    if (!run->replaces && (st = earlier_result_keep(run->request->output, run->request->rank)) != P2P_OK)
-        status = report_failure(run, st);
-    snprintf(path, sizeof path, "%s/node-%zu.npy", run->request->output, run->request->rank);
-    if ((st = output_commit_with(&run->metrics, &(p2p_array){ (void *)x.data, x.dim, 1, 1, x.type }, path)) != P2P_OK)
-        status = report_failure(run, st);
-    if ((st = node_model_write(outcome, run->request->output)) != P2P_OK)
-        status = report_failure(run, st);
-    return status;
 }
 
 static void
@@ -457,32 +519,22 @@ static int
 conclude(node_run *run, p2p_status st)
 {
     int failure = st == P2P_OK ? EXIT_OK : report_failure(run, st);
-    const node_estimate saved = { node_model_saved_estimate(running, &run->last), run->last.round };
-    const node_estimate estimate = isnan(run->estimate.value) ? saved : run->estimate;
-    node_outcome outcome = {
-        running, run->swarm, &run->last, &run->failed, node_reached(running, run->swarm), .estimate = estimate
-    };
-    const uint32_t rank = (uint32_t)run->request->rank;
-    int written;
 
-    outcome.shares = (site_shares){ .aggregator = run->swarm != NULL ? p2p_swarm_get(run->swarm, "aggregator") : NULL,
-                                    .attack = run->request->byzantine,
-                                    .of = run->last.shares,
-                                    .count = run->last.share_count,
-                                    .observer = &rank,
-                                    .swarm = run->swarm };
-    node_model_choose(&outcome, &run->model);
-    written = write_results(run, &outcome);
-    failure = failure != EXIT_OK ? failure : written;
+    if (!run->has_kept)
+        keep_results(run);
+    failure = failure != EXIT_OK ? failure : run->written;
     if (st == P2P_OK)
         report_early_end(run);
     if (run->request->report_fd >= 0)
         return failure;
     /* A launcher takes status 0 for a complete job, and would not restart it. */
-    run->missed = outcome.reached == 0 || (run->request->is_launched && p2p_node_end(running) == P2P_END_STOPPED);
+    run->missed =
+        run->outcome.reached == 0 || (run->request->is_launched && p2p_node_end(running) == P2P_END_STOPPED);
     if (!run->request->is_quiet || run->request->json)
-        print_results(run, &outcome, st,
-                      run->request->output != NULL && outcome.x.data != NULL && written == EXIT_OK);
+        print_results(run, &run->outcome, st,
+                      run->request->output != NULL && run->outcome.x.data != NULL && run->written == EXIT_OK);
+    if (run->written != EXIT_OK && p2p_node_end(running) == P2P_END_TOLERANCE && p2p_swarm_size(run->swarm) > 1)
+        terminal_line(stderr, "p2popt node: the run is complete: ask another node for its model.json");
     if (command_flush(&node_command) != EXIT_OK)
         return EXIT_RUN;
     return failure != EXIT_OK

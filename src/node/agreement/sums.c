@@ -31,7 +31,7 @@ struct p2pi_sums {
     p2pi_outbox *outbox;
     p2pi_pair_masks *masks; /* NULL: the run is not masked */
     p2pi_sum_history history;
-    int has_begun, has_replayed;
+    int has_begun, has_replayed, is_over;
     struct {
         const char *name; /* NULL: no sum is open */
         uint64_t *share;  /* without masks */
@@ -282,7 +282,8 @@ serve(p2pi_sums *self, size_t i, int ticks)
     const uint32_t wanted = n->status.number;
     const p2pi_sum_result *result = p2pi_sum_history_get(&self->history, wanted);
 
-    if (result == NULL || n->status.serial == 0 || !(is_in_tree(self, i) || (ticks && self->masks == NULL)) ||
+    if (result == NULL || n->status.serial == 0 ||
+        !(is_in_tree(self, i) || (ticks && (self->masks == NULL || self->is_over))) ||
         (wanted < n->served && !(ticks && has_answered(n))))
         return;
     n->served = wanted + 1;
@@ -440,6 +441,13 @@ p2pi_sums_finish(p2pi_sums *self, const double **sums)
             p2pi_packet_release(self->node, &self->of[i].packet);
     p2pi_sums_send(self, 0);
     return check_entries(name, *sums, self->open.count);
+}
+
+void
+p2pi_sums_end(p2pi_sums *self)
+{
+    p2pi_sums_send(self, 1);
+    self->is_over = 1;
 }
 
 uint32_t

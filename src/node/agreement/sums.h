@@ -50,6 +50,8 @@ p2p_status p2pi_sums_finish(p2pi_sums *self, const double **sums);
 p2pi_change p2pi_sums_take(p2pi_sums *self, p2pi_node_message *message);
 /** Send the messages that are due. ticks: also send the status, and repeat lost messages. self may be NULL. */
 void p2pi_sums_send(p2pi_sums *self, int ticks);
+/** This node needs no further sum. It sends its status, and from now on serves all neighbours, as the root may fail. */
+void p2pi_sums_end(p2pi_sums *self);
 
 /** Number of finished sums. */
 uint32_t p2pi_sums_number(const p2pi_sums *self);

@@ -341,6 +341,8 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
         p2pi_members_explain(self, i, bye->reason);
     else
         p2pi_members_explain(self, i, bye->end == P2P_END_LEFT ? "it has left" : "it has ended");
+    if (self->edges[i].standing == P2PI_ABSENT && self->node->phase == P2PI_RUNNING && bye->status != P2P_OK)
+        p2pi_node_log(self->node, 1, "node %u has given up: %s", self->node->near.peers[i], self->edges[i].why);
     if (self->edges[i].standing == P2PI_ABSENT)
         p2pi_members_set(self, i, P2PI_DEPARTED);
     for (size_t k = 0; k < self->node->near.degree; k++)

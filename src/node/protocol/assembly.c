@@ -98,6 +98,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
         (self->link_state = p2pi_link_state_new(node, outbox, &node->graph)) == NULL ||
         (self->missing = p2pi_missing_new(node, outbox, p2pi_link_state_absences(self->link_state),
                                           p2pi_link_state_broken(self->link_state))) == NULL ||
+        (self->withdrawals = p2pi_withdrawals_new(node, outbox)) == NULL ||
         (self->stop_notice = p2pi_stop_notice_new(node, outbox)) == NULL ||
         (self->readmission = p2pi_readmission_new(node, outbox, self->setup.finished_runs, self->setup.overtakes)) ==
             NULL ||
@@ -241,9 +242,12 @@ p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
 }
 
 p2p_status
-p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config)
+p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause)
 {
-    return p2pi_tables_guard(self->tables, config);
+    const p2p_status st = p2pi_tables_guard(self->tables, config);
+
+    *cause = self->loaded->cause;
+    return st;
 }
 
 void

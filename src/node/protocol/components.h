@@ -54,6 +54,7 @@
 #include "node/membership/readmission.h"
 #include "node/membership/redial.h"
 #include "node/membership/round_skip.h"
+#include "node/membership/withdrawals.h"
 #include "node/protocol/machine.h"
 #include "node/protocol/mode.h"
 #include "node/state/checkpoints.h"
@@ -83,7 +84,7 @@ typedef struct {
     uint32_t round;
 } p2pi_wait;
 
-enum { P2PI_WAITS = 5 };
+enum { P2PI_WAITS = 6 };
 
 /** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
@@ -112,6 +113,7 @@ struct p2pi_machine {
     p2pi_round_skip *round_skip;
     p2pi_termination termination;
     p2pi_stop_notice *stop_notice;
+    p2pi_withdrawals *withdrawals;
     p2pi_checkpoints *checkpoints;
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
     p2pi_signed_digests *signed_digests;
@@ -151,6 +153,8 @@ struct p2pi_machine {
     } clock;
     struct { /* waits.c */
         p2pi_wait of[P2PI_WAITS], address;
+        p2pi_wait any;    /* for which the node names the remedy */
+        double advise_at; /* earliest time of the next such line */
         int has_named_slowest;
     } waits;
     struct { /* estimating.c */
@@ -181,10 +185,10 @@ struct p2pi_machine {
         size_t longest;                        /* bytes of a packet; 0: there are no summaries */
         int are_skipped;
     } summaries;
-    struct {            /* masked_mode.c */
-        uint32_t round; /* after which the last votes were added */
-        p2p_end end;    /* their decision */
-        int is_over;    /* the run has no further sum */
+    struct {                 /* masked_mode.c */
+        uint32_t round;      /* after which the last votes were added */
+        p2p_end end;         /* their decision */
+        double serves_until; /* after the last sum */
     } votes;
     struct {           /* masked_mode.c: the failure of another site, which ends the run */
         p2pi_bye *bye; /* NULL: there is none */
@@ -207,9 +211,10 @@ struct p2pi_machine {
     struct {                 /* ending.c */
         double requested_at; /* time of the request to stop; NaN: none */
         int leaves;
-        p2pi_finality finality; /* if it leaves */
-        int serves;             /* the node is the centre of a star, and stays only for its neighbours */
-        p2p_end reason;
+        p2pi_finality finality;   /* if it leaves */
+        int serves;               /* the node is the centre of a star, and stays only for its neighbours */
+        p2p_end reason;           /* the node has reported it, and may still serve its neighbours */
+        const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         p2p_status status;
         char *message;
     } end;

@@ -21,6 +21,7 @@ p2pi_machine_look(const p2pi_machine *self)
         .is_byzantine = is_byzantine,
         .awaits_filter =
             self->given.role == NULL ? self->given.filter.ready != NULL : is_byzantine && self->setup.board != NULL,
+        .has_ended = self->node.phase == P2PI_ENDED,
         .end = self->end.reason,
         .status = self->end.status,
         .message = self->end.message != NULL ? self->end.message : no_message,
@@ -36,22 +37,25 @@ finality_of(const p2pi_machine *self)
     return self->end.reason != P2P_END_LEFT || p2pi_ending_has_served(self) ? P2PI_FINAL : self->end.finality;
 }
 
-/* An error of the reader quotes cells, which must not leave the site. */
-static const char unreadable[] = "its table cannot be read with the pooled columns; its own error has the details";
-
 static const char *
 reason_to_send(const p2pi_machine *self)
 {
     const p2p_status status = self->end.status;
     const int is_refusal = status == self->loaded->refusal.status && !self->loaded->refusal.is_private;
 
-    if (self->loaded->is_unreadable)
-        return unreadable;
+    if (status != P2P_OK && self->loaded->cause != P2PI_NO_CAUSE)
+        return p2pi_cause_text(self->loaded->cause);
     if (status != P2P_OK && self->failed.bye != NULL) /* this bye may overtake the first one */
         return self->failed.bye->reason;
     if (self->mode->hides_errors && status != P2P_OK && status != P2P_ETIMEDOUT && !is_refusal)
-        return "it has failed; its own error has the details";
+        return p2pi_cause_text(p2pi_cause_of(status));
     return p2pi_machine_look(self).message;
+}
+
+static int
+lacks_record(const p2pi_machine *self)
+{
+    return self->loaded->cause == P2PI_CAUSE_FILE;
 }
 
 static void
@@ -65,8 +69,10 @@ send_bye(p2pi_machine *self)
     size_t len;
 
     /* Before the rounds, a bye would end the other nodes. They wait for a restart instead. */
-    if (self->end.reason == P2P_END_LEFT && self->node.phase < P2PI_RUNNING)
+    if (self->node.phase < P2PI_RUNNING && (self->end.reason == P2P_END_LEFT || lacks_record(self))) {
+        p2pi_withdrawals_announce(self->withdrawals, lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT);
         return;
+    }
     if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
         p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
     p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
@@ -109,15 +115,25 @@ close_down(p2pi_machine *self)
 }
 
 void
-p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
+p2pi_ending_report(p2pi_machine *self, p2p_end reason)
 {
-    if (self->node.phase == P2PI_ENDED)
+    if (self->end.reason != P2P_END_NONE)
         return;
     self->end.reason = reason;
+    if (reason == P2P_END_STOPPED && self->end.finisher != NULL)
+        p2pi_node_log(&self->node, 1, P2PI_FINISHED_WITHOUT, *self->end.finisher);
     p2pi_verdict_finish(self);
     p2pi_recording_save(self);
     if (!isnan(self->run.began))
         p2pi_recording_report(self);
+}
+
+void
+p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
+{
+    if (self->node.phase == P2PI_ENDED)
+        return;
+    p2pi_ending_report(self, reason);
     send_bye(self);
     close_down(self);
 }
@@ -140,12 +156,14 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
 int
 p2pi_ending_ok(p2pi_machine *self, p2p_status status)
 {
-    if (status != P2P_OK && self->node.phase != P2PI_ENDED) {
+    if (status == P2P_OK)
+        return 1;
+    if (self->end.reason == P2P_END_NONE) {
         self->end.status = status;
         self->end.message = strdup(p2p_last_error());
-        p2pi_ending_finish(self, P2P_END_FAILED);
     }
-    return status == P2P_OK;
+    p2pi_ending_finish(self, P2P_END_FAILED);
+    return 0;
 }
 
 int
@@ -258,6 +276,9 @@ p2pi_ending_review(p2pi_machine *self)
 {
     const p2p_end requested = p2pi_ending_requested(self);
 
+    if (lacks_record(self) &&
+        (self->node.phase >= P2PI_RUNNING || p2pi_withdrawals_announce(self->withdrawals, P2PI_CAUSE_FILE)))
+        p2pi_ending_ok(self, p2pi_tables_record_error(self->tables));
     if (requested == P2P_END_NONE)
         return;
     if (p2pi_members_paused(self->members) || leaves_at_once(self) ||
@@ -364,6 +385,8 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
         return P2PI_NO_CHANGE;
     if ((self->node.phase < P2PI_RUNNING && !confirmed) || (self->node.phase == P2PI_JOINING && bye.status != P2P_OK))
         return P2PI_NO_CHANGE;
+    if (confirmed && (bye.end == P2P_END_TOLERANCE || bye.end == P2P_END_ROUNDS))
+        self->end.finisher = &self->node.near.peers[message->from];
     if (self->node.phase < P2PI_RUNNING && bye.status == P2P_OK)
         p2pi_ending_finish(self, P2P_END_STOPPED);
     else if (self->node.phase < P2PI_RUNNING || (bye.status == P2P_EDIVERGED && confirmed))

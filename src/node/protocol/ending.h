@@ -4,6 +4,13 @@
 
 #include "node/protocol/components.h"
 
+#define P2PI_ASK_FOR_MODEL "if other nodes have finished, ask one of them for the model"
+#define P2PI_FINISHED_WITHOUT                                                                                        \
+    "node %u has finished the run without this node: ask it for the model, or start all nodes again"
+
+/** Report the end and the result, once. The node may then still serve its neighbours. */
+void p2pi_ending_report(p2pi_machine *self, p2p_end reason);
+/** Do this, send the bye, and end. */
 void p2pi_ending_finish(p2pi_machine *self, p2p_end reason);
 /** Returns 1 for P2P_OK. Any other status ends the run, with the message in p2p_last_error(). */
 int p2pi_ending_ok(p2pi_machine *self, p2p_status status);
@@ -16,7 +23,7 @@ void p2pi_ending_vote(p2pi_machine *self);
 p2p_end p2pi_ending_due(const p2pi_machine *self);
 /** Returns P2P_END_STOPPED or P2P_END_LEFT if the node was asked to end, else P2P_END_NONE. */
 p2p_end p2pi_ending_requested(const p2pi_machine *self);
-/** End a node that was asked to end, if it cannot complete its rounds. Call this at each tick. */
+/** End a node that was asked to end, if it cannot complete its rounds, or one without its record. Call this at each tick. */
 void p2pi_ending_review(p2pi_machine *self);
 /** Returns the status of a bye that reports a failure, with its reason as the error. */
 p2p_status p2pi_ending_failure_of(const p2pi_bye *bye, uint32_t sender);

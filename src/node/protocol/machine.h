@@ -56,8 +56,12 @@ typedef struct {
 
 /** Make the method once with the constants of this node, to find errors early and to get the limits. */
 p2p_status p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits);
-/** For a site: check the consent of its operator, and open its record. P2P_EINVAL, P2P_EIO, P2P_ENOMEM. */
-p2p_status p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config);
+/**
+ * For a site: check the consent of its operator, and open its record. P2P_EINVAL, P2P_EIO, P2P_ENOMEM.
+ *
+ * @param cause set to that of the error, or to P2PI_NO_CAUSE if the status says as much.
+ */
+p2p_status p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause);
 /** Maximum bytes of a valid packet. SIZE_MAX while the node has no engine. */
 size_t p2pi_machine_longest(const p2pi_machine *self);
 /** Keep a health record up to date. P2P_ENOMEM. */
@@ -129,6 +133,7 @@ typedef struct {
     int patient;       /* a hop may close at a deadline, so the driver must pass all packets that have arrived */
     int is_byzantine;  /* the node is Byzantine */
     int awaits_filter; /* the node may wait for its filter. No packet announces the end of that wait */
+    int has_ended;     /* the node has no more work. It may know its end earlier */
     p2p_end end;
     p2p_status status;   /* of a failure, or P2P_OK */
     const char *message; /* of this status */

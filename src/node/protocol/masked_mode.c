@@ -2,7 +2,8 @@
  * A masked run is a sequence of sums over all sites (node/agreement/sums.h). No round is made without a site, so the
  * engine never drops an edge. The standing of an edge only serves the log and the health record.
  *
- * After each round, the nodes add their votes on the end. They then stay until all sites have the last result.
+ * After each round, the nodes add their votes on the end. A node that has the final model no longer waits for a missing
+ * site. It reports its result, and then serves the sites that lag for a limited time.
  */
 #include "node/protocol/masked_mode.h"
 
@@ -22,12 +23,26 @@ patience(const p2pi_node_state *node)
     return fmax(node->values->connect_timeout, node->values->return_timeout);
 }
 
-static int
-is_overdue(const p2pi_machine *self, size_t i)
+/* A site needs one timeout to notice a dead connection. */
+static double
+serving_time(const p2pi_node_state *node)
 {
-    const double since = fmax(p2pi_failure_detector_received_at(self->failure_detector, i), self->run.waits_since);
+    return 2 * node->values->round_timeout;
+}
 
-    return self->node.now - since > patience(&self->node);
+static double
+silence_of(const p2pi_machine *self, size_t i)
+{
+    return self->node.now - fmax(p2pi_failure_detector_received_at(self->failure_detector, i), self->run.waits_since);
+}
+
+/* Returns the end of the run if the model of this node is final, even before the votes. Else P2P_END_NONE. */
+static p2p_end
+own_end(const p2pi_machine *self)
+{
+    if (self->votes.end != P2P_END_NONE || self->run.activity != P2PI_BETWEEN || self->node.phase != P2PI_RUNNING)
+        return self->votes.end;
+    return p2pi_ending_due(self);
 }
 
 /* ---- edges */
@@ -38,7 +53,7 @@ drop(p2pi_machine *self, size_t i, int notify, const char *why)
     const p2pi_node_state *node = &self->node;
 
     (void)notify;
-    if (p2pi_members_drop(self->members, i, 0, why) && !node->edges[i].finished)
+    if (p2pi_members_drop(self->members, i, 0, why) && !node->edges[i].finished && own_end(self) == P2P_END_NONE)
         p2pi_node_log(node, 2, "waiting for node %u for up to %s, because a masked run has no sum without it",
                       node->near.peers[i], p2p_quantity_format(P2P_TIME, patience(node)).s);
     return 0;
@@ -53,7 +68,7 @@ restore(p2pi_machine *self, size_t i)
     p2pi_members_restore(self->members, i);
 }
 
-/* ---- votes. Two processors could round a bound differently, so no node ends on its own result */
+/* ---- votes. Two processors could round a bound differently, so a node ends on its own only if a site is missing */
 
 enum { CONVERGED, STOP, VOTES };
 
@@ -107,26 +122,31 @@ start(p2pi_machine *self, int joining)
 static int
 is_needed(const p2pi_machine *self)
 {
+    if (self->node.now >= self->votes.serves_until || self->votes.end == P2P_END_STOPPED ||
+        p2pi_ending_requested(self) != P2P_END_NONE)
+        return 0;
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (p2pi_sums_lags(self->sums, i) && !self->node.edges[i].finished && !is_overdue(self, i))
-            return self->votes.end != P2P_END_STOPPED && p2pi_ending_requested(self) == P2P_END_NONE;
+        if (!self->node.edges[i].finished && (p2pi_sums_lags(self->sums, i) || self->summaries.are_skipped))
+            return 1;
     return 0;
 }
 
 static int
 ready(const p2pi_machine *self)
 {
-    return !p2pi_summaries_wait(self) && !(self->votes.is_over && is_needed(self));
+    return !p2pi_summaries_wait(self) && !is_needed(self);
 }
 
 static void
 conclude(p2pi_machine *self)
 {
-    if (self->votes.end != P2P_END_STOPPED && !p2pi_summaries_after_rounds(self))
-        return;
-    if (!self->votes.is_over)
-        p2pi_sums_send(self->sums, 1);
-    self->votes.is_over = 1;
+    if (self->end.reason == P2P_END_NONE) {
+        if (self->votes.end != P2P_END_STOPPED && !p2pi_summaries_after_rounds(self))
+            return;
+        p2pi_sums_end(self->sums);
+        self->votes.serves_until = self->node.now + serving_time(&self->node);
+        p2pi_ending_report(self, self->votes.end);
+    }
     if (!is_needed(self))
         p2pi_ending_finish(self, self->votes.end);
 }
@@ -147,7 +167,7 @@ prepare(p2pi_machine *self)
 static int
 waits(const p2pi_machine *self)
 {
-    return p2pi_sums_waits(self->sums);
+    return p2pi_summaries_wait(self);
 }
 
 /* The health record shows the objective of all sites, because the value of this site must not leave it. */
@@ -163,6 +183,22 @@ complete(p2pi_machine *self)
 
 /* ---- ticks */
 
+/* The model is final, and only the votes or the validation lack site i. */
+static void
+end_without(p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (silence_of(self, i) <= node->values->round_timeout && !node->edges[i].leaving &&
+        p2pi_ending_requested(self) == P2P_END_NONE)
+        return;
+    p2pi_node_log(node, 1,
+                  "the model is final, and the run ends without further sums, because node %u is missing: %s",
+                  node->near.peers[i], node->edges[i].why);
+    self->votes.end = own_end(self);
+    self->summaries.are_skipped = 1;
+}
+
 /* The open sum lacks site i. */
 static void
 wait_for(p2pi_machine *self, size_t i)
@@ -172,13 +208,15 @@ wait_for(p2pi_machine *self, size_t i)
 
     if (!node->edges[i].leaving)
         snprintf(link, sizeof link, ", or the link from node %u to it is broken", node->rank);
-    if (p2pi_ending_requested(self) != P2P_END_NONE)
+    if (own_end(self) != P2P_END_NONE)
+        end_without(self, i);
+    else if (p2pi_ending_requested(self) != P2P_END_NONE)
         p2pi_ending_finish(self, p2pi_ending_requested(self));
-    else if (is_overdue(self, i) || (p2pi_has_left(node, i) && node->edges[i].finished))
+    else if (silence_of(self, i) > patience(node) || (p2pi_has_left(node, i) && node->edges[i].finished))
         p2pi_ending_ok(self,
                        p2p_fail(P2P_ETIMEDOUT,
                                 "node %u: the masked run ends after round %u, because node %u has not returned%s: "
-                                "%s; return-timeout sets the time to wait",
+                                "%s; return-timeout sets the time to wait; " P2PI_ASK_FOR_MODEL,
                                 node->rank, node->round, node->near.peers[i], link, node->edges[i].why));
 }
 
@@ -189,14 +227,14 @@ tick(p2pi_machine *self)
 
     for (size_t i = 0; i < node->near.degree && node->phase == P2PI_RUNNING; i++) {
         p2pi_handshake_greet(self->handshake, i);
-        if (p2pi_takes_part(node, i) && node->edges[i].leaving && p2pi_sums_waits(self->sums)) {
+        if (p2pi_takes_part(node, i) && node->edges[i].leaving && waits(self)) {
             const p2pi_edge_state edge = node->edges[i];
 
             drop(self, i, 0, edge.why);
         } else if (p2pi_takes_part(node, i) && !node->edges[i].leaving &&
                    p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
             drop(self, i, 0, p2p_last_error());
-        else if (!p2pi_takes_part(node, i) && p2pi_sums_waits(self->sums))
+        else if (!p2pi_takes_part(node, i) && waits(self))
             wait_for(self, i);
     }
 }
@@ -240,16 +278,30 @@ p2pi_masked_mode_bye(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
+/* Other sites may still serve this node for a while. */
+static void
+check_finished(p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (node->edges[i].leaving == P2PI_ENDS && node->edges[i].finished && waits(self) &&
+        own_end(self) == P2P_END_NONE && silence_of(self, i) > serving_time(node))
+        p2pi_ending_ok(self,
+                       p2p_fail(P2P_ETIMEDOUT, "node %u: " P2PI_FINISHED_WITHOUT, node->rank, node->near.peers[i]));
+}
+
 /* A delayed hello can replace the live session of a neighbour by an old one. Only a new handshake repairs this. */
 static void
 review(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
 
-    for (size_t i = 0; i < node->near.degree; i++)
+    for (size_t i = 0; i < node->near.degree; i++) {
         if (node->now - fmax(p2pi_failure_detector_received_at(self->failure_detector, i), self->clock.started) >
             node->values->round_timeout)
             p2pi_handshake_greet_again(self->handshake, i);
+        check_finished(self, i);
+    }
     follow_failure(self);
 }
 

@@ -114,6 +114,18 @@ take_refusal(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
+/* The earlier session of the neighbour may still count as live, and then fails by itself. */
+static p2pi_change
+take_withdrawal(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_cause cause;
+    const p2pi_change change = p2pi_withdrawals_take(self->withdrawals, message, &cause);
+
+    if (change == P2PI_ACCEPTED && !p2pi_takes_part(&self->node, message->from))
+        p2pi_members_explain(self->members, message->from, p2pi_cause_text(cause));
+    return change;
+}
+
 /* ---- the agreement before the rounds */
 
 /* Before the rounds, the swarm needs every node. Two different results then end it. */
@@ -374,6 +386,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello } },
     [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_masked_welcome } },
     [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal } },
+    [P2PI_WITHDRAWAL] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_withdrawal, take_withdrawal } },
     [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, { take_roster } },
     [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_columns } },
     [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers } },

@@ -68,6 +68,18 @@ check_agreement(p2pi_machine *self)
     return P2P_OK;
 }
 
+/* A masked run ends without a site that fails at its end. That site finds nobody when it starts again. */
+static p2p_status
+with_remedy(const p2pi_machine *self, p2p_status status)
+{
+    char error[1024];
+
+    if (status == P2P_OK || !self->node.masked)
+        return status;
+    snprintf(error, sizeof error, "%s", p2p_last_error());
+    return p2p_fail(status, "%s; " P2PI_ASK_FOR_MODEL, error);
+}
+
 static void
 tick_before_rounds(p2pi_machine *self)
 {
@@ -75,10 +87,11 @@ tick_before_rounds(p2pi_machine *self)
     const double waits_since = adds ? self->run.waits_since : self->clock.started;
 
     greet_all(self);
+    p2pi_withdrawals_forward(self->withdrawals);
     if (self->node.phase == P2PI_OPENING)
-        p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, waits_since));
+        p2pi_ending_ok(self, with_remedy(self, p2pi_handshake_wait(self->handshake, waits_since)));
     else if (self->node.phase == P2PI_AGREEING)
-        p2pi_ending_ok(self, check_agreement(self));
+        p2pi_ending_ok(self, with_remedy(self, check_agreement(self)));
     self->mode->advance_start(self, 1);
 }
 

@@ -5,6 +5,7 @@
 #include "node/protocol/ending.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
+#include "node/protocol/summaries.h"
 
 #include <math.h>
 #include <p2popt/unstable/units.h>
@@ -182,6 +183,56 @@ log_return(const p2pi_machine *self)
                   rest_of(node, node->values->return_timeout, node->graph.changed_at).s);
 }
 
+/* A node that has not ended with its report serves its neighbours (masked_mode.c). */
+static int
+serves(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && self->end.reason != P2P_END_NONE;
+}
+
+static void
+log_serving(const p2pi_machine *self)
+{
+    p2pi_node_log(&self->node, 2, "this node has its result, and serves sites that may lack it for up to %s",
+                  rest_of(&self->node, self->votes.serves_until, 0).s);
+}
+
+/* ---- the remedy */
+
+/* Seconds until a wait gets the advice, and at least between two such lines. */
+enum { ADVISE_AFTER = 120, ADVISE_EVERY = 3600 };
+
+static int
+waits_for_others(const p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING)
+        return self->node.phase != P2PI_ENDED;
+    return self->mode->waits(self) || p2pi_summaries_wait(self) || is_delayed(self) || is_alone(self) ||
+           awaits_return(self) || serves(self);
+}
+
+/* The rounds continue while the swarm waits for the return of a node. */
+static void
+advise(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    p2pi_wait *wait = &self->waits.any;
+    const double waited = node->now - wait->since;
+
+    if (!waits_for_others(self))
+        wait->log_after = 0;
+    else if (wait->log_after == 0 || (wait->round != node->round && !awaits_return(self)))
+        *wait = (p2pi_wait){ node->now, ADVISE_AFTER, node->round };
+    else if (waited >= wait->log_after && node->now >= self->waits.advise_at) {
+        self->waits.advise_at = node->now + ADVISE_EVERY;
+        wait->log_after = 2 * waited;
+        p2pi_node_log(
+            node, 2,
+            "this node has waited for %s: Ctrl-C or SIGTERM ends it, and it can start again; " P2PI_ASK_FOR_MODEL,
+            p2p_quantity_format(P2P_TIME, floor(waited)).s);
+    }
+}
+
 /* ---- the share of the waits */
 
 void
@@ -228,7 +279,7 @@ static const struct {
     int per_round; /* 1: each round is another wait */
 } waits[P2PI_WAITS] = {
     { agrees, log_agreement, 0 }, { joins, log_joining, 0 },        { is_delayed, log_round, 1 },
-    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 },
+    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 }, { serves, log_serving, 0 },
 };
 
 /* Returns 1 if the line is due. */
@@ -257,6 +308,7 @@ p2pi_waits_log(p2pi_machine *self)
         else if (is_due(wait, node->now))
             waits[k].log(self);
     }
+    advise(self);
     name_slowest(self);
 }
 

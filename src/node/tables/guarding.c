@@ -4,7 +4,9 @@
 #include "privacy/site_consent.h"
 #include "problem/problems.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 p2p_status
 p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, const p2pi_shard_rule *rule, p2p_status *breach)
@@ -31,13 +33,28 @@ p2pi_guarding_problem(const p2pi_tables *self, const p2p_problem *problem)
                                        p2p_problem_dim(problem));
 }
 
+/* The run needs no reply to a request. Without any other message, the node and its neighbours would wait in vain. */
 static int
-note_packet(void *record, size_t receiver, const p2pi_packet *packet, size_t sent)
+note_packet(void *tables, size_t receiver, const p2pi_packet *packet, size_t sent)
 {
-    if (sent == 0)
-        return p2pi_site_record_announce(record, receiver, packet->bytes, packet->len);
-    p2pi_site_record_count(record, receiver, packet->bytes, packet->len, sent);
-    return 1;
+    p2pi_tables *self = tables;
+
+    if (sent > 0)
+        p2pi_site_record_count(self->site.record, receiver, packet->bytes, packet->len, sent);
+    if (sent > 0 || p2pi_site_record_announce(self->site.record, receiver, packet->bytes, packet->len))
+        return 1;
+    if (receiver != P2PI_REQUESTER && self->loaded.cause == P2PI_NO_CAUSE) {
+        self->site.record_errno = errno;
+        self->loaded.cause = P2PI_CAUSE_FILE;
+    }
+    return 0;
+}
+
+p2p_status
+p2pi_tables_record_error(const p2pi_tables *self)
+{
+    return p2p_fail(P2P_EIO, "node %u: its record cannot be written: %s; free some space, and start the node again",
+                    self->node->rank, strerror(self->site.record_errno));
 }
 
 _Static_assert(P2PI_REQUESTER == P2PI_NOBODY, "the outbox and the record name the sender of a request");
@@ -54,7 +71,7 @@ open_record(p2pi_tables *self, const p2p_node_config *config, const p2pi_run_fac
         (st = p2pi_disclosure_write(&site, &text)) == P2P_OK)
         st = p2pi_site_record_open(&self->site.record, config->record, config->swarm, config->rank, facts, text);
     free(text);
-    p2pi_outbox_record(self->outbox, note_packet, self->site.record);
+    p2pi_outbox_record(self->outbox, note_packet, self);
     return st;
 }
 
@@ -75,9 +92,12 @@ p2pi_tables_guard(p2pi_tables *self, const p2p_node_config *config)
 
     if (!has_own_table(self))
         return P2P_OK;
-    if ((st = p2pi_consent_find(&consent, config, self->scan)) != P2P_OK ||
-        (st = p2pi_consent_check(&consent, config)) != P2P_OK)
+    if ((st = p2pi_consent_find(&consent, config, self->scan)) != P2P_OK)
         return st;
+    if ((st = p2pi_consent_check(&consent, config)) != P2P_OK) {
+        self->loaded.cause = consent.has_other_rows ? P2PI_CAUSE_CHANGED_TABLE : P2PI_CAUSE_CONSENT;
+        return st;
+    }
     if (consent.why[0] != '\0' && (self->site.agreed = p2pi_arena_text(self->node->arena, consent.why)) == NULL)
         return P2P_ENOMEM;
     return config->record != NULL ? open_record(self, config, &consent.facts) : P2P_OK;

@@ -261,7 +261,7 @@ p2pi_loading_read(p2pi_tables *self)
         return st;
     st = p2pi_site_read(&self->loaded.data, &self->held_out, self->scan, pooled, &rule);
     if (st != P2P_OK) {
-        self->loaded.is_unreadable = 1;
+        self->loaded.cause = P2PI_CAUSE_CONTENT; /* the error quotes cells */
         return st;
     }
     data = self->loaded.data;

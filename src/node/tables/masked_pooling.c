@@ -72,6 +72,8 @@ use_answers(void *owner, const double *sums)
 
     if (st == P2P_OK)
         self->loaded.run = run;
+    if (st == P2P_EREFUSED)
+        self->loaded.cause = P2PI_CAUSE_CHANGED_TABLE;
     return st;
 }
 

@@ -47,7 +47,7 @@ typedef struct {
         p2p_status status;
         int is_private; /* its message may depend on rows */
     } refusal;
-    int is_unreadable; /* the second pass over the table has failed, and its error quotes cells */
+    p2pi_cause cause; /* of an error whose message must stay at the site. P2PI_CAUSE_FILE: the record has failed */
 } p2pi_loaded;
 
 /** The result has the same address until the component is freed. */
@@ -67,6 +67,8 @@ p2pi_change p2pi_tables_take(p2pi_tables *self, const p2pi_node_message *message
  * @param mean_weight set to the mean weight of the f_i in reach, if the problem weighs its samples.
  */
 double p2pi_tables_weigh(const p2pi_tables *self, const p2pi_absences *absences, double *mean_weight);
+/** Returns the error of a record that can no longer be written. */
+p2p_status p2pi_tables_record_error(const p2pi_tables *self);
 /** Set the model that p2pi_tables_after_rounds measures. It is borrowed. */
 void p2pi_tables_conclude(p2pi_tables *self, p2p_view model);
 /** The node has ended. Append the totals of its messages to the record of the site. */

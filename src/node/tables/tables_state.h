@@ -26,6 +26,7 @@ struct p2pi_tables {
     struct {                      /* guarding.c */
         p2pi_site_limits limits;  /* all 0: the node has no own table */
         p2pi_site_record *record; /* NULL: none */
+        int record_errno;         /* of the first line that could not be written */
         const char *agreed;       /* the reason of the consent; NULL: the run needs none */
     } site;
     struct { /* loading.c, validating.c */

@@ -1,0 +1,80 @@
+#!/bin/sh
+# Sites from tickets wait for two weeks. None waits with its result, and none waits without knowing why.
+. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/sites_lib.sh"
+. "$SRCDIR/tests/meeting_lib.sh"
+
+pooled_fit 3 write || exit 99
+has_model() { wait_for 60 test -s "$1/mine-model/model.json" || show_logs; }
+guest() { start "$1" "$1" p2popt join "$(ticket "$1")" mine.csv --yes --name "$2" --host "127.0.0.1:$(free_port)"; }
+
+# The inviter would serve for 20 minutes.
+lost_receipts() {
+    scene receipts && port=$(free_port) &&
+        start line . python3 "$SRCDIR/tests/swarm/sites/lossy_line.py" "$port" 0.log 1/mine-model/model.json \
+            2/mine-model/model.json && logs line '^[0-9]' || return 1
+    start 0 0 sh -c 'exec "$@" >../tickets' sh p2popt invite --nodes 3 mine.csv --label outcome --yes --name ulm \
+        --host "127.0.0.1:$(cat line.log)" --listen "tcp://127.0.0.1:$port" --round-timeout 600
+    guest 1 bonn && guest 2 hof && has_model 1 && has_model 2 && has_model 0 &&
+        cmp 0/mine-model/model.json 1/mine-model/model.json && wait_for 60 pooled_fit 3 check 0/mine-model/coefficients.csv
+}
+check "the inviter writes its model although the last receipts are lost" lost_receipts
+
+# ---- a second run of these sites. Site 0 has no port, so it gets all messages over its own connections.
+
+scene second && "$P2POPT" init --nodes 3 --output swarm --shard own --problem logistic --connect-timeout 14d \
+    --data csv:label=outcome,missing=mean,scale=standard:mine.csv >hints 2>&1 || exit 99
+awk -v work="$work" '/tcp:/ { sub(/tcp:[^" ]*/, seen++ ? "ipc://" work "/socket-" seen : "nat") } 1' swarm/swarm.yaml >swarm.yaml
+node() {
+    rank=$1
+    shift
+    start "$rank" "$rank" p2popt node --swarm ../swarm.yaml --certificate "../swarm/node-$rank.cert_secret" --output out "$@"
+}
+all_end() { exits 0 0 && exits 1 0 && exits 2 0; }
+others_log() { logs 0 "node 2 has withdrawn until its next start: $1" && logs 1 "node 2 has withdrawn.*: $1"; }
+
+changed_table() {
+    node 0 && node 1 && node 2 && all_end && cp 2/mine.csv whole.csv && sed -i 2d 2/mine.csv && node 0 && node 1 &&
+        logs 0 "waiting for node 2" && node 2 && exits 2 2 && said 2.log "40 rows, now 39" &&
+        others_log "its table has changed" && ! grep "now 39" 0.log 1.log && logs 1 "waiting for node 2.*its table has changed"
+}
+check "the other sites learn that a table has changed, and no number of rows" changed_table
+
+wrong_cell() {
+    { cat whole.csv && echo 'secret,1'; } >2/mine.csv && node 2 && exits 2 2 && others_log "its table or another file" &&
+        ! grep secret 0.log 1.log
+}
+check "they learn that it cannot be read, and no cell" wrong_cell
+cp whole.csv 2/mine.csv
+
+# fails_by OPTION VALUE: each start has its own line.
+fails_by() {
+    set -- "$@" "$(grep -c 'has withdrawn.*its disk may be full' 0.log)"
+    node 2 "$1" "$2" && exits 2 1 && logs 0 "has withdrawn.*its disk may be full" &&
+        wait_for 60 sh -c "[ \$(grep -c 'has withdrawn.*its disk may be full' 0.log) -gt $3 ]"
+}
+check "they learn of a record on a full disk" fails_by --record /dev/full
+check "of a folder that cannot be made" fails_by --output /dev/full/out
+check "and of a control socket that cannot be made" fails_by --control /dev/full/control
+
+interrupted() {
+    kill $pid1 && exits 1 0 && logs 0 "node 1 has withdrawn until its next start: it was interrupted"
+}
+check "a site that is interrupted before the rounds says so" interrupted
+
+# The log is a pipe, so that the limit for files does not apply to it. The first sum needs a line in the record.
+full_disk() {
+    mkfifo pipe && start pipe . cat pipe && kill $pid0 && exits 0 0 || return 1
+    start 2 2 sh -c 'trap "" XFSZ; exec "$@" 2>../pipe' sh p2popt node --swarm ../swarm.yaml \
+        --certificate ../swarm/node-2.cert_secret --output out
+    logs pipe "waiting for node" && prlimit --pid $pid2 --fsize=0 && node 0 && node 1 && exits 2 1 &&
+        logs pipe "its record cannot be written" && others_log "it cannot use a file"
+}
+check "so does a site whose disk fills up while it waits" full_disk
+
+unwritable_model() {
+    rm 2/out/model.json && mkdir 2/out/model.json && node 2 && exits 0 0 && exits 1 0 && exits 2 1 &&
+        said 2.log "ask another node for its model.json" && pooled_fit 3 check 0/out/coefficients.csv
+}
+check "its next start completes the run, and it says what to do if it cannot write the model" unwritable_model
+plan
