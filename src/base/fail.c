@@ -5,6 +5,7 @@
 #include "base/text.h"
 
 #include <stdarg.h>
+#include <string.h>
 
 enum { MESSAGE_MAX = 1024 };
 
@@ -34,11 +35,8 @@ p2p_last_error(void)
 static void
 keep(const char line[MESSAGE_MAX])
 {
-    char *end = message;
-
-    for (size_t control; *line != '\0'; line += control > 0 ? control : 1)
-        *end++ = (control = p2pi_text_control(line)) > 0 ? '?' : *line;
-    *end = '\0';
+    memcpy(message, line, strlen(line) + 1);
+    p2pi_text_make_printable(message);
     stale = 0;
 }
 

@@ -1,6 +1,7 @@
 #include "base/text.h"
 
 #include "base/decimal.h"
+#include "base/utf8.h"
 
 #include <string.h>
 
@@ -34,57 +35,64 @@ p2pi_text_real(char *text, size_t cap, double value)
     }
 }
 
-size_t
-p2pi_text_control(const char *text)
+int
+p2pi_code_is_control(uint32_t code)
 {
-    const unsigned char *at = (const unsigned char *)text;
+    static const uint32_t controls[][2] = { { 0, 0x1f },        { 0x7f, 0x9f },     { 0x61c, 0x61c },
+                                            { 0x200e, 0x200f }, { 0x2028, 0x202e }, { 0x2060, 0x206f },
+                                            { 0xfeff, 0xfeff }, { 0xfff9, 0xfffb }, { 0xfffe, 0xffff } };
 
-    if (at[0] == 0xc2 && at[1] >= 0x80 && at[1] <= 0x9f)
-        return 2;
-    return at[0] < ' ' || at[0] == 0x7f;
+    for (size_t i = 0; i < sizeof controls / sizeof *controls && code >= controls[i][0]; i++)
+        if (code <= controls[i][1])
+            return 1;
+    return 0;
+}
+
+/* Returns the bytes of the first character. A terminal may read a byte that is no UTF-8 as Latin-1. */
+static size_t
+read_character(const char *text, uint32_t *code)
+{
+    const size_t len = p2pi_utf8_read(text, code);
+
+    if (len == 0)
+        *code = (uint8_t)*text;
+    return len > 0 ? len : 1;
+}
+
+void
+p2pi_text_make_printable(char *text)
+{
+    char *end = text;
+    uint32_t code;
+
+    for (size_t len; *text != '\0'; text += len) {
+        len = read_character(text, &code);
+        if (p2pi_code_is_control(code))
+            *end++ = '?';
+        else
+            end = (char *)memmove(end, text, len) + len;
+    }
+    *end = '\0';
 }
 
 int
 p2pi_text_is_printable(const char *text)
 {
-    for (; *text != '\0'; text++)
-        if (p2pi_text_control(text) > 0)
+    for (uint32_t code; *text != '\0';) {
+        text += read_character(text, &code);
+        if (p2pi_code_is_control(code))
             return 0;
-    return 1;
-}
-
-/* Returns the code point at *text and advances, or returns 0 for an invalid sequence. */
-static unsigned long
-next_code_point(const unsigned char **text)
-{
-    static const unsigned long least[] = { 0, 0x80, 0x800, 0x10000 };
-    const unsigned first = *(*text)++;
-    const unsigned further = (first >= 0xc0) + (first >= 0xe0) + (first >= 0xf0);
-    unsigned long point = further > 0 ? first & (0x3fu >> further) : first;
-
-    if (first >= 0xf8 || (first & 0xc0) == 0x80)
-        return 0;
-    for (unsigned i = 0; i < further; i++) {
-        if ((**text & 0xc0) != 0x80)
-            return 0;
-        point = point << 6 | (*(*text)++ & 0x3fu);
     }
-    return point < least[further] || point > 0x10ffff || (point >= 0xd800 && point <= 0xdfff) ? 0 : point;
+    return 1;
 }
 
 int
 p2pi_text_is_plain_utf8(const char *text)
 {
-    static const unsigned long controls[][2] = { { 0, 0x1f },        { 0x7f, 0x9f },     { 0x200e, 0x200f },
-                                                 { 0x2028, 0x202e }, { 0x2060, 0x206f }, { 0xfeff, 0xfeff },
-                                                 { 0xfffe, 0xffff } };
+    uint32_t code;
 
-    for (const unsigned char *at = (const unsigned char *)text; *at != '\0';) {
-        const unsigned long point = next_code_point(&at);
-
-        for (size_t i = 0; i < sizeof controls / sizeof *controls; i++)
-            if (point >= controls[i][0] && point <= controls[i][1])
-                return 0;
-    }
+    for (size_t len; *text != '\0'; text += len)
+        if ((len = p2pi_utf8_read(text, &code)) == 0 || p2pi_code_is_control(code))
+            return 0;
     return 1;
 }

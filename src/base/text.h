@@ -5,18 +5,20 @@
 #include <p2popt/status.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /** Append to the NUL-terminated text in a buffer of cap bytes. */
 void p2pi_text_append(char *text, size_t cap, const char *format, ...) P2P_PRINTF(3, 4);
 void p2pi_text_vappend(char *text, size_t cap, const char *format, va_list args);
 
-/** Returns the bytes of the control character with which a text begins, or 0. A terminal also obeys U+0080 to U+009F. */
-size_t p2pi_text_control(const char *text);
-/** Returns 1 if the text has no such character. */
+/** Returns 1 for a control character: a terminal obeys it, or it changes the direction of a text or breaks its line. */
+int p2pi_code_is_control(uint32_t code);
+/** Returns 1 if the text has no control character. */
 int p2pi_text_is_printable(const char *text);
-
-/** Returns 1 if the text is valid UTF-8 without control characters, such as those that reverse its direction. */
+/** Returns 1 if it is also valid UTF-8. */
 int p2pi_text_is_plain_utf8(const char *text);
+/** Replace each control character by "?". */
+void p2pi_text_make_printable(char *text);
 
 /** A double in the fewest digits that read back to the same value. */
 void p2pi_text_real(char *text, size_t cap, double value);

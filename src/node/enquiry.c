@@ -4,6 +4,7 @@
 
 #include "base/fail.h"
 #include "base/host.h"
+#include "base/text.h"
 #include "swarm/description.h"
 #include "transport/endpoint.h"
 #include "transport/transport.h"
@@ -37,9 +38,11 @@ read_health(const char *endpoint, uint8_t *reply, size_t len)
 
     if (st == P2P_OK && h.kind != P2PI_HEALTH)
         return p2p_fail(P2P_EPROTO, "%s: it replies with a message of kind %s", endpoint, p2pi_kind_name(h.kind));
-    if (st == P2P_OK)
-        memmove(reply, reply + P2PI_HEADER_BYTES, h.payload + 1);
-    return st;
+    if (st != P2P_OK)
+        return st;
+    memmove(reply, reply + P2PI_HEADER_BYTES, h.payload + 1);
+    p2pi_text_make_printable((char *)reply);
+    return P2P_OK;
 }
 
 static p2p_status

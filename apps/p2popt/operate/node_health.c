@@ -145,10 +145,27 @@ parse_figures(const json_t *object, p2p_health *h)
     h->waiting = site_waits_from_json(object);
 }
 
+/* The library has replaced the control characters, but an escape could bring them back. A node needs only two escapes. */
+json_t *
+node_health_loads(const char *text)
+{
+    char *copy = strdup(text);
+    json_t *object;
+
+    if (copy == NULL)
+        return NULL;
+    for (char *at = copy; (at = strchr(at, '\\')) != NULL && at[1] != '\0'; at += 2)
+        if (at[1] != '"' && at[1] != '\\')
+            *at = '?';
+    object = json_loads(copy, 0, NULL);
+    free(copy);
+    return object;
+}
+
 p2p_status
 node_health_parse(const char *text, p2p_health *health, p2p_neighbour *neighbours)
 {
-    json_t *object = json_loads(text, 0, NULL), *list = NULL;
+    json_t *object = node_health_loads(text), *list = NULL;
     const char *state = "";
     int valid = json_unpack(object, "{s:s, s:o}", "state", &state, "neighbours", &list) == 0 &&
                 json_array_size(list) == health->neighbours;

@@ -8,6 +8,9 @@
 /** The object that `p2popt status --json` prints; NULL without memory. */
 json_t *node_health_json(p2p_node *node, const p2p_swarm *swarm);
 
+/** Parse the result of p2p_swarm_ask. No string of the object has a control character. NULL: it is no JSON. */
+json_t *node_health_loads(const char *text);
+
 /**
  * Read the members of such an object that the web page uses. The text comes from another machine, and is not trusted.
  *

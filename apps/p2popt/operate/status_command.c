@@ -6,6 +6,7 @@
 #include "common/plugin_arguments.h"
 #include "common/terminal.h"
 #include "operate/control_socket.h"
+#include "operate/node_health.h"
 #include "operate/status_page.h"
 #include "run/site_waits.h"
 
@@ -133,7 +134,7 @@ ask_there(const char *description, const char *certificate, const char *endpoint
         st = p2p_swarm_ask(swarm, certificate != NULL ? &identity : NULL, endpoint, PATIENCE, &text);
     p2p_identity_clear(&identity);
     p2p_swarm_destroy(&swarm);
-    if (st == P2P_OK && (*answer = json_loads(text, 0, NULL)) == NULL)
+    if (st == P2P_OK && (*answer = node_health_loads(text)) == NULL)
         st = p2p_fail(P2P_EPROTO, "%s: its answer is not JSON", endpoint);
     free(text);
     return st;

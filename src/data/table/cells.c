@@ -1,5 +1,6 @@
 #include "data/table/cells.h"
 
+#include "base/text.h"
 #include "base/token.h"
 #include "base/utf8.h"
 
@@ -91,7 +92,7 @@ p2pi_cell_word(char word[P2PI_WORD], const char *text, int *latin)
             step = 1;
             *latin = 1;
         }
-        if (code > ' ' && code != 0x7f)
+        if (code != ' ' && !p2pi_code_is_control(code))
             len += p2pi_utf8_write(word + len, code);
         else if (len > 0)
             word[len++] = ' ';

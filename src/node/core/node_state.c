@@ -2,6 +2,7 @@
 
 #include "base/decimal.h"
 #include "base/numeric/ascending.h"
+#include "base/text.h"
 #include "swarm/node_names.h"
 
 #include <stdarg.h>
@@ -44,6 +45,7 @@ p2pi_node_log(const p2pi_node_state *node, int level, const char *format, ...)
     p2pi_vprint(line, sizeof line, format, args);
     va_end(args);
     p2pi_swarm_add_names(node->swarm, line, sizeof line);
+    p2pi_text_make_printable(line);
     node->on_log(node->user, level, node->rank, line);
 }
 
