@@ -110,6 +110,7 @@ once = \
 	%D%/swarm/connections.sh \
 	%D%/swarm/outbound.sh \
 	%D%/swarm/outbound_sites.sh \
+	%D%/swarm/meeting_faults.sh \
 	%D%/swarm/tickets.sh \
 	%D%/swarm/root.sh \
 	%D%/swarm/families.sh \
@@ -192,4 +193,4 @@ quadratic_swarm_SOURCES = %D%/local/quadratic_program.c %D%/local/quadratic_prog
 quadratic_swarm_LDADD = libcore.la
 %D%/python-extras.log: quadratic_swarm$(EXEEXT) charge$(EXEEXT) localise$(EXEEXT)
 
-EXTRA_DIST += %D%/regression %D%/swarm/fits %D%/swarm/sites %D%/wheel
+EXTRA_DIST += %D%/regression %D%/swarm/fits %D%/swarm/meeting %D%/swarm/sites %D%/wheel

@@ -21,6 +21,7 @@ p2popt_SOURCES = \
 	%D%/meet/invite_command.c \
 	%D%/meet/join_command.c \
 	%D%/meet/offer_review.c %D%/meet/offer_review.h \
+	%D%/meet/site_checks.c %D%/meet/site_checks.h \
 	%D%/meet/site_folder.c %D%/meet/site_folder.h \
 	%D%/meet/site_follower.c %D%/meet/site_follower.h \
 	%D%/meet/site_generation.c %D%/meet/site_generation.h \

@@ -15,9 +15,10 @@ extern "C" {
 /**
  * The part of one site in a meeting. Set all bytes to 0, then fill the members that you need. Pointers are borrowed.
  *
- * Callbacks run on the calling thread. `approve` and `agree` are questions. They return P2P_OK for yes, and
- * P2P_ETIMEDOUT if there is no answer yet. The meeting then goes on, and soon repeats the call with again = 1. Any other
- * status is a no. The other sites miss a site whose callback takes more than 8 seconds, and give up after 2 minutes.
+ * Callbacks run on the calling thread. `approve`, `agree` and `confirm` are questions. They return P2P_OK for yes, and
+ * P2P_ETIMEDOUT if there is no answer yet. The meeting then goes on, and soon repeats the call with again = 1.
+ * P2P_EREFUSED is a no, and any other status is a failure. The other sites miss a site whose callback takes more than
+ * 8 seconds.
  */
 typedef struct {
     size_t size;                  /* sizeof(p2p_meeting) */
@@ -34,7 +35,19 @@ typedef struct {
      * but no endpoints or keys. It is valid during the call. NULL: yes.
      */
     p2p_status (*agree)(void *user, p2p_swarm *offer, size_t rank, int again);
-    p2p_status (*on_wait)(void *user); /* called at least ten times a second. A failure ends the meeting */
+    /**
+     * Does this site take part with these members? This is the last question. The log has just got the members and the
+     * swarm code. It is asked again if they change. The description is valid during the call. NULL: yes.
+     */
+    p2p_status (*confirm)(void *user, p2p_swarm *swarm, size_t rank, int again);
+    /**
+     * The file in which this site saves its part of the meeting, before others rely on it. After a crash or a failure, a
+     * call with the same file and identity continues the meeting, and asks the questions again. The file has secrets.
+     * Remove it after you have saved the description. The library removes it if the meeting is over for this site.
+     * NULL: nothing is saved, and each failure of the inviter ends the invitation.
+     */
+    const char *journal;
+    p2p_status (*on_wait)(void *user); /* called at least ten times a second. The meeting returns its failure */
     p2p_log_fn *on_log;                /* gets the codes, and a line for each event */
     void *user;
 
@@ -50,7 +63,8 @@ typedef struct {
     p2p_status (*approve)(void *user, const p2p_card *guest, const char *code, int again);
     /**
      * May set keys of a copy of the settings, such as the method. The first call precedes the tickets, so the
-     * guests have no endpoints. It is called again when all are known. May be NULL.
+     * guests have no endpoints. It is called again when all are known, and if the meeting has set the topology
+     * to star. May be NULL.
      */
     p2p_status (*choose)(void *user, p2p_swarm *swarm);
 
@@ -67,7 +81,11 @@ typedef struct {
 /**
  * Invite guests, and wait until all of them have been approved and have agreed.
  *
- * A wrong ticket or a lost guest does not end the invitation. It lasts at most for the key connect-timeout.
+ * A wrong ticket or a lost guest does not end the invitation. It lasts at most for the key connect-timeout. With a
+ * journal, only P2P_EREFUSED and P2P_ETIMEDOUT end it. After another failure, the guests wait for the next call.
+ *
+ * The sites test the edges of the topology. If one does not work, the topology becomes a star, unless it is given or the
+ * run would lose its masks. Otherwise the log names the remedy, and the meeting waits for it.
  *
  * With meeting->previous, node 0 of that swarm invites to its next generation. The old members keep their ranks, and
  * call p2p_swarm_follow. They all must agree, or the result is P2P_EREFUSED. The earlier run then stops. While it
@@ -85,6 +103,9 @@ P2P_API p2p_status p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, 
 /**
  * Join with a ticket, and wait until the swarm is complete. p2p_swarm_rank_of then finds the rank of this site.
  *
+ * The ticket stays valid for the same identity, until the inviter gives the place to another guest. A guest waits for
+ * an inviter that no longer answers, at most for the key connect-timeout.
+ *
  * @param out the description. It names no file but meeting->data. The caller destroys it.
  * @return P2P_OK; P2P_EPARSE: the text is no ticket, or was altered; P2P_EINVAL; P2P_EREFUSED: the ticket is unknown, used
  *         or expired, or the inviter has refused; P2P_ETIMEDOUT: the inviter does not answer; P2P_EIO; P2P_EPROTO;
@@ -94,7 +115,7 @@ P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeti
 
 /**
  * Wait for an invitation of node 0 to the next generation of meeting->previous, and then until that is complete. The key
- * of this site replaces a ticket. `agree` gets the description with all nodes. `relay` is needed only if the inviter has
+ * of this site replaces a ticket. `relay` is needed only if the inviter has
  * given it, and no member has it as its endpoint.
  *
  * @param out the description. It has the old members unchanged, and the data of meeting->previous. Start its node from

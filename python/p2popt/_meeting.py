@@ -34,9 +34,10 @@ def _ask_to_approve(name: str, code: str) -> bool:
 
 
 def _ask_to_agree(settings: dict[str, str]) -> bool:
-    _say("the settings, without the defaults: " + ", ".join(f"{key}={value}" for key, value in settings.items()))
+    shown = (f"{key}={value}" for key, value in settings.items() if key not in ("code", "keys"))
+    _say("the settings, without the defaults: " + ", ".join(shown))
     _say("other sites receive the models or updates of your program, which can reveal its training data")
-    return _confirm("Take part?")
+    return _confirm(f"Take part? Each other operator must see the swarm code {settings['code']}.")
 
 
 def _decider(name: str, given: Any, ask: Callable[..., bool]) -> Callable[..., bool]:
@@ -49,7 +50,9 @@ def _decider(name: str, given: Any, ask: Callable[..., bool]) -> Callable[..., b
 
 def _settings(offer: Any) -> dict[str, str]:
     defaults = new("p2p_swarm", lib.p2p_swarm_new)
-    settings = {"nodes": str(lib.p2p_swarm_size(offer))}
+    nodes, code = lib.p2p_swarm_size(offer), lib.p2p_swarm_code(offer)
+    keys = " ".join(text(lib.p2p_swarm_public_key(offer, rank)) for rank in range(nodes))
+    settings = {"nodes": str(nodes), "code": text(code.s), "keys": keys}
     option = lib.p2p_swarm_options()
     while option.key:
         value = text(lib.p2p_swarm_get(offer, option.key))
@@ -93,12 +96,16 @@ class Meeting:
         self._config.lifetime = seconds
         self._set("on_ticket", on_ticket)
         self._set("approve", on_guest)
+        if approve is None:
+            self._confirm_by(_ask_to_agree)
         return self._run(lib.p2p_swarm_invite, settings, guests)
 
     def join(self, ticket: str, agree: Agree | bool | None) -> tuple[int, Seat]:
-        decide = _decider("agree", agree, _ask_to_agree)
-        self._set("agree", lambda _user, offer, _rank, again: self._ask(again, decide, _settings(offer)))
+        self._confirm_by(_decider("agree", agree, _ask_to_agree))
         return self._run(lib.p2p_swarm_join, ticket.encode())
+
+    def _confirm_by(self, decide: Agree) -> None:
+        self._set("confirm", lambda _user, swarm, _rank, again: self._ask(again, decide, _settings(swarm)))
 
     def _set(self, member: str, function: Callable[..., Any]) -> None:
         """An exception in a callback must not count as a yes."""

@@ -186,7 +186,8 @@ class Swarm:
         """Join with a ticket of `invite`, or of `p2popt invite` without a table. The key stays in memory.
 
         Args:
-            agree: gets the number of nodes and the settings that differ from the defaults. True agrees to all.
+            agree: is called when all sites are known. It gets the settings that differ from the defaults, "nodes",
+                the swarm "code", and the public "keys" with spaces between them. True agrees to all.
                 Default: a question on the terminal.
             name: of this site. Default: the name of the machine.
             host: "HOST[:PORT]" at which the others reach this site, or "nat". Default: the relay, or a guess.

@@ -55,6 +55,7 @@ def test_both_sides_decide(pool, capsys):
     with pytest.raises(ZeroDivisionError):
         p2popt.Swarm.join(ticket(), agree=lambda settings: 1 / 0)
     assert p2popt.Swarm.join(ticket(), agree=True)["seed"] == inviter.result()["seed"] == "7"
+    assert len(offers[0].pop("keys").split()) == 2 and len(offers[0].pop("code")) == 29
     assert offers == [{"nodes": "2", "seed": "7", "connect-timeout": "2 min"}]
     assert f"pair code {codes[-1]}: the inviter must see" in capsys.readouterr().err
 

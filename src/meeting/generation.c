@@ -2,7 +2,9 @@
 
 #include "base/fail.h"
 #include "meeting/meeting_log.h"
+#include "swarm/card_text.h"
 #include "transport/endpoint.h"
+#include "transport/listener.h"
 #include "transport/pair_secret.h"
 
 #include <p2popt/unstable/swarm_details.h>
@@ -81,6 +83,35 @@ p2pi_generation_address(const p2p_meeting *m, int is_running, p2pi_ticket *ticke
         p2pi_generation_second_port(ticket->address, sizeof ticket->address);
     strcpy(ticket->key, p2p_swarm_public_key(m->previous, 0));
     return P2P_OK;
+}
+
+/* The inviter may add sites. It must not replace a member, or move one to another address. */
+p2p_status
+p2pi_generation_check(const p2p_meeting *m, const p2p_swarm *next)
+{
+    if (p2p_swarm_size(next) <= p2p_swarm_size(m->previous) ||
+        strcmp(p2p_swarm_get(next, "previous"), p2pi_generation_link(m->previous).s) != 0)
+        return p2p_fail(P2P_EPROTO, "the proposal of the inviter does not continue the description of this site");
+    for (size_t i = 0; i < p2p_swarm_size(m->previous); i++) {
+        p2p_card before, after;
+
+        p2pi_swarm_card(m->previous, i, &before);
+        p2pi_swarm_card(next, i, &after);
+        if (!p2pi_card_is_same_site(&before, &after) || strcmp(before.name, after.name) != 0)
+            return p2p_fail(P2P_EPROTO, "the proposal of the inviter changes %s", p2p_swarm_label(m->previous, i).s);
+    }
+    return P2P_OK;
+}
+
+void
+p2pi_generation_listen(p2p_meeting *m, const p2p_card *own)
+{
+    const char *listen = m->listen != NULL ? m->listen : own->endpoint;
+
+    if (m->previous != NULL && m->listen_fd <= 0 && !p2pi_generation_is_running(m) &&
+        strncmp(listen, "tcp://", 6) == 0 && p2pi_endpoint_is(listen) &&
+        p2pi_listener_bind(&m->listen_fd, listen, 1) != P2P_OK)
+        m->listen_fd = 0;
 }
 
 int

@@ -1,20 +1,10 @@
-/*
- * What the inviter and an old member derive for the next generation of their swarm, without a ticket. Node 0 invites.
- *
- * A proposal is the offer that a member gets. It has the cards, so the member agrees to the new sites too:
- *
- *     "?" or "!"   the cards   "\f"   the settings
- *
- * "?" asks for the agreement. "!" follows when all have agreed, and asks the member to end its earlier run.
- */
+/* What the inviter and an old member derive for the next generation of their swarm, without a ticket. Node 0 invites. */
 #ifndef P2PI_GENERATION_H
 #define P2PI_GENERATION_H
 
 #include "meeting/ticket.h"
 
 #include <p2popt/meeting.h>
-
-enum { P2PI_PROPOSAL_ASKS = '?', P2PI_PROPOSAL_STOPS = '!', P2PI_PROPOSAL_SEPARATOR = '\f' };
 
 /** Check meeting->previous, and find the rank of this site in it. P2P_EINVAL, P2P_EREFUSED. */
 p2p_status p2pi_generation_rank(const p2p_meeting *meeting, size_t *rank);
@@ -34,6 +24,11 @@ p2p_status p2pi_generation_secret(const p2p_meeting *meeting, size_t other, uint
 p2p_status p2pi_generation_address(const p2p_meeting *meeting, int is_running, p2pi_ticket *ticket);
 /** Turn tcp://HOST:PORT into the endpoint with the second port. */
 void p2pi_generation_second_port(char *endpoint, size_t cap);
+
+/** Check that the next description has the old members unchanged. P2P_EPROTO. */
+p2p_status p2pi_generation_check(const p2p_meeting *meeting, const p2p_swarm *next);
+/** Set meeting->listen_fd for an old member whose port is free, so that the others can test their edges. */
+void p2pi_generation_listen(p2p_meeting *meeting, const p2p_card *own);
 
 /** Returns 1 while the node of this site is in the earlier run. */
 int p2pi_generation_is_running(const p2p_meeting *meeting);

@@ -1,6 +1,7 @@
 #include "meeting/guest_list.h"
 
 #include "base/fail.h"
+#include "meeting/generation.h"
 #include "meeting/meeting_log.h"
 #include "transport/endpoint.h"
 
@@ -25,6 +26,14 @@ p2pi_guest_list_open(p2pi_guest_list *self)
     self->tickets = calloc(capacity(self), sizeof *self->tickets);
     if (self->places == NULL || self->tickets == NULL)
         return p2pi_fail_memory("meeting", self->nodes * sizeof *self->places);
+    for (size_t rank = 1; rank < self->first; rank++) {
+        p2pi_place *place = &self->places[rank];
+        p2p_status st;
+
+        *place = (p2pi_place){ .serial = ++self->arrivals, .is_approved = 1, .is_absent = 1 };
+        if ((st = p2pi_generation_secret(self->meeting, rank, place->knock.secret)) != P2P_OK)
+            return st;
+    }
     return P2P_OK;
 }
 
@@ -37,6 +46,7 @@ p2pi_guest_list_close(p2pi_guest_list *self)
         sodium_memzero(self->tickets, self->issued * sizeof *self->tickets);
     free(self->places);
     free(self->tickets);
+    free(self->offer);
 }
 
 p2p_node_label
@@ -83,17 +93,101 @@ p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticke
     for (size_t rank = self->first; rank < self->nodes && self->secret == NULL; rank++) {
         p2pi_place *place = &self->places[rank];
 
-        if (!is_available(place) || place->open != NULL)
+        if (!is_available(place) || (place->open != NULL && place->open->was_shown))
             continue;
-        if (self->issued == capacity(self))
+        if (place->open == NULL && self->issued == capacity(self))
             return p2p_fail(P2P_EREFUSED, "%d tickets have been replaced, which is the limit: invite again",
                             P2PI_SPARE_TICKETS);
-        *out = place->open = &self->tickets[self->issued++];
-        *place->open = (p2pi_issued_ticket){ .rank = rank, .expiry = now + self->meeting->lifetime };
-        randombytes_buf(place->open->secret, P2PI_SECRET_BYTES);
+        if (place->open == NULL) {
+            place->open = &self->tickets[self->issued++];
+            *place->open = (p2pi_issued_ticket){ .rank = rank, .expiry = now + self->meeting->lifetime };
+            randombytes_buf(place->open->secret, P2PI_SECRET_BYTES);
+            self->changes++;
+        }
+        place->open->was_shown = 1;
+        *out = place->open;
         break;
     }
     return P2P_OK;
+}
+
+/* ---- the offer */
+
+p2p_status
+p2pi_guest_list_publish(p2pi_guest_list *self, char step, const char *text)
+{
+    char *offer = malloc(strlen(text) + 2);
+
+    if (offer == NULL)
+        return p2pi_fail_memory("meeting", strlen(text));
+    offer[0] = step;
+    strcpy(offer + (step != 0), text);
+    free(self->offer);
+    self->offer = offer;
+    self->offered = self->roster;
+    p2pi_offer_digest(p2pi_span_of(offer), self->nodes, self->digest);
+    return P2P_OK;
+}
+
+int
+p2pi_guest_list_has_offer(const p2pi_guest_list *self, size_t rank)
+{
+    const p2pi_place *place = &self->places[rank];
+
+    return place->is_approved && !place->is_absent && self->offer != NULL &&
+           memcmp(place->knock.offer, self->digest, sizeof self->digest) == 0;
+}
+
+int
+p2pi_guest_list_agrees(const p2pi_guest_list *self, size_t rank)
+{
+    return p2pi_guest_list_has_offer(self, rank) && self->places[rank].knock.stance == P2PI_GUEST_AGREES;
+}
+
+int
+p2pi_guest_list_all_agree(const p2pi_guest_list *self)
+{
+    for (size_t rank = 1; rank < self->nodes; rank++)
+        if (!p2pi_guest_list_agrees(self, rank))
+            return 0;
+    return 1;
+}
+
+int
+p2pi_guest_list_all_approved(const p2pi_guest_list *self)
+{
+    for (size_t rank = 1; rank < self->nodes; rank++)
+        if (!self->places[rank].is_approved)
+            return 0;
+    return 1;
+}
+
+/* ---- troubles */
+
+void
+p2pi_guest_list_report_edge(p2pi_guest_list *self, size_t a, size_t b)
+{
+    p2pi_news news = { .trouble = P2PI_TROUBLE_EDGE };
+
+    snprintf(news.sites, sizeof news.sites, "%.120s and %.120s", p2pi_guest_list_label(self, a).s,
+             p2pi_guest_list_label(self, b).s);
+    if (self->news.trouble != news.trouble || strcmp(self->news.sites, news.sites) != 0)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s %s", news.sites, p2pi_trouble_text(news.trouble));
+    self->news = news;
+}
+
+static void
+miss(p2pi_guest_list *self, size_t rank, p2pi_trouble trouble)
+{
+    const int has_ticket = self->secret == NULL && rank >= self->first;
+
+    self->places[rank].is_absent = 1;
+    if (self->places[rank].open != NULL)
+        self->places[rank].open->was_shown = 0;
+    self->news = (p2pi_news){ .trouble = trouble };
+    snprintf(self->news.sites, sizeof self->news.sites, "%s", p2pi_guest_list_label(self, rank).s);
+    p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s %s%s", self->news.sites, p2pi_trouble_text(trouble),
+                     has_ticket ? ": it keeps its place if it returns before the new ticket is used" : "");
 }
 
 /* ---- guests */
@@ -106,21 +200,19 @@ p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission refusa
     cancel(&place->used, refusal);
     *place = (p2pi_place){ .open = place->open };
     memset(&self->cards[rank], 0, sizeof *self->cards);
+    self->roster++;
+    self->changes++;
 }
 
 void
 p2pi_guest_list_review(p2pi_guest_list *self, double now)
 {
-    for (size_t rank = self->first; rank < self->nodes; rank++) {
+    for (size_t rank = 1; rank < self->nodes; rank++) {
         p2pi_place *place = &self->places[rank];
 
-        if (!is_available(place) && now - place->heard > P2PI_MEETING_SILENCE) {
-            place->is_absent = 1;
-            p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING,
-                             "%s does not answer: it keeps its place if it returns before the new ticket is used",
-                             p2pi_guest_list_label(self, rank).s);
-        }
-        if (place->open != NULL && now >= place->open->expiry) {
+        if (!is_available(place) && now - place->heard > P2PI_MEETING_SILENCE)
+            miss(self, rank, P2PI_TROUBLE_SILENT);
+        if (is_available(place) && place->open != NULL && now >= place->open->expiry) {
             cancel(&place->open, P2PI_REFUSED_EXPIRED);
             p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "the ticket for node %zu has expired", rank);
         }
@@ -134,16 +226,20 @@ conflict(const p2p_card *a, const p2p_card *b)
            (strcmp(a->endpoint, b->endpoint) == 0 && !p2pi_endpoint_is_outbound(a->endpoint));
 }
 
-/* Returns 0 if another site has the key or the endpoint. A silent guest loses them: its process has freed the port. */
+/* Returns 0 if another site has the key or the endpoint. An absent guest loses them: its process has freed the port. */
 static int
 claim(p2pi_guest_list *self, size_t rank, const p2p_card *card)
 {
-    for (size_t i = 0; i < self->nodes; i++)
-        if (i != rank && conflict(&self->cards[i], card)) {
-            if (!self->places[i].is_absent)
-                return 0;
+    for (size_t i = 0; i < self->nodes; i++) {
+        if (i == rank || !conflict(&self->cards[i], card))
+            continue;
+        if (i < self->first || !self->places[i].is_absent)
+            return 0;
+        if (self->secret != NULL || strcmp(self->cards[i].public_key, card->public_key) == 0)
             p2pi_guest_list_remove(self, i, P2PI_REFUSED_WITHDRAWN);
-        }
+        else
+            strcpy(self->cards[i].endpoint, "nat"); /* until it returns with another port */
+    }
     return 1;
 }
 
@@ -175,7 +271,7 @@ arrive(p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
     p2pi_place *place = &self->places[rank];
 
     if (!is_available(place))
-        return P2PI_REFUSED_RANK;
+        return P2PI_REFUSED_WITHDRAWN;
     if (!claim(self, rank, &knock->card))
         return P2PI_REFUSED_DUPLICATE;
     p2pi_guest_list_remove(self, rank, P2PI_REFUSED_WITHDRAWN);
@@ -192,16 +288,37 @@ holds(const p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
     return strcmp(self->cards[rank].public_key, knock->card.public_key) == 0;
 }
 
+/* A guest that returns may have another address. */
+static p2pi_admission
+readmit(p2pi_guest_list *self, size_t rank, const p2p_card *card)
+{
+    if (strcmp(self->cards[rank].endpoint, card->endpoint) == 0)
+        return P2PI_ADMITTED;
+    if (!claim(self, rank, card))
+        return P2PI_REFUSED_DUPLICATE;
+    strcpy(self->cards[rank].endpoint, card->endpoint);
+    self->roster++;
+    self->changes++;
+    return P2PI_ADMITTED;
+}
+
+/* The secret of an old member shows that it has the same description. */
 static p2pi_admission
 admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
 {
     const p2pi_issued_ticket *ticket = find_ticket(self, knock->secret);
 
+    for (*rank = 1; *rank < self->first; ++*rank)
+        if (holds(self, *rank, knock))
+            return sodium_memcmp(self->places[*rank].knock.secret, knock->secret, P2PI_SECRET_BYTES) == 0
+                       ? P2PI_ADMITTED
+                       : P2PI_REFUSED_GENERATION;
     if (ticket == NULL)
         return P2PI_REFUSED_UNKNOWN;
     *rank = ticket->rank;
     if (ticket->fate != P2PI_ADMITTED)
-        return ticket == self->places[*rank].used && holds(self, *rank, knock) ? P2PI_ADMITTED : ticket->fate;
+        return ticket == self->places[*rank].used && holds(self, *rank, knock) ? readmit(self, *rank, &knock->card)
+                                                                               : ticket->fate;
     return now < ticket->expiry ? arrive(self, *rank, knock) : P2PI_REFUSED_EXPIRED;
 }
 
@@ -243,11 +360,17 @@ p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now
     if (refusal != P2PI_ADMITTED)
         return refusal;
     place = &self->places[*rank];
-    if (place->is_absent)
-        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s is back: the new ticket for its place is void",
-                         p2pi_guest_list_label(self, *rank).s);
-    cancel(&place->open, P2PI_REFUSED_WITHDRAWN);
-    place->is_absent = 0;
+    if (knock->stance == P2PI_GUEST_LEAVES) {
+        if (!place->is_absent)
+            miss(self, *rank, knock->trouble);
+    } else {
+        if (place->is_absent)
+            p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s %s", p2pi_guest_list_label(self, *rank).s,
+                             place->heard != 0 ? "is back" : "has arrived");
+        if (place->is_absent || place->heard == 0)
+            self->news = (p2pi_news){ .trouble = P2PI_TROUBLE_NONE };
+        place->is_absent = 0;
+    }
     place->knock = *knock;
     if (now < place->contested_until && knock->stance == P2PI_GUEST_AGREES)
         place->knock.stance = P2PI_GUEST_WAITS;

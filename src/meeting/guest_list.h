@@ -2,7 +2,8 @@
  * The tickets and the guests of an invitation. It has no socket and no clock.
  *
  * The first valid knock with a ticket binds its place to the key of the guest. A place that is free again gets a new
- * ticket. So does the place of a silent guest, which keeps the place if it returns before that ticket is used.
+ * ticket. So does the place of a guest that is absent: it is silent, or has left. That guest keeps the place if it returns
+ * before the new ticket is used. An old member (generation.h) has its place from the start, and cannot lose it.
  */
 #ifndef P2PI_GUEST_LIST_H
 #define P2PI_GUEST_LIST_H
@@ -20,6 +21,7 @@ typedef struct {
     size_t rank;
     double expiry;
     p2pi_admission fate; /* P2PI_ADMITTED: it is unused and valid */
+    int was_shown;       /* since its place has become available */
 } p2pi_issued_ticket;
 
 typedef struct {
@@ -43,9 +45,16 @@ typedef struct {
     p2pi_issued_ticket *tickets;
     size_t issued;
     uint64_t arrivals;
+    uint64_t roster;  /* counts the changes of the cards */
+    uint64_t changes; /* counts the changes that p2pi_guest_list_encode must follow */
+    int is_approving; /* the program has not answered about a guest */
+    p2pi_news news;   /* for all guests */
+    char *offer;      /* NULL: none yet */
+    uint8_t digest[P2PI_OFFER_DIGEST];
+    uint64_t offered; /* the roster of the offer */
 } p2pi_guest_list;
 
-/** P2P_ENOMEM. Close the list also after an error. */
+/** P2P_EINVAL: the key of an old member is invalid; P2P_ENOMEM. Close the list also after an error. */
 p2p_status p2pi_guest_list_open(p2pi_guest_list *self);
 void p2pi_guest_list_close(p2pi_guest_list *self);
 
@@ -56,8 +65,23 @@ void p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission r
 /** Find the silent guests and the expired tickets. */
 void p2pi_guest_list_review(p2pi_guest_list *self, double now);
 
-/** Make the next ticket that a place needs. *out is NULL if none does. P2P_EREFUSED: no spare ticket is left. */
+/** Get the next ticket that must be shown. *out is NULL if there is none. P2P_EREFUSED: no spare ticket is left. */
 p2p_status p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticket **out);
+
+/** Replace the offer by a copy of the text, with `step` in front unless it is 0. P2P_ENOMEM. */
+p2p_status p2pi_guest_list_publish(p2pi_guest_list *self, char step, const char *text);
+/** Returns 1 if the site is present and approved, and has the offer. */
+int p2pi_guest_list_has_offer(const p2pi_guest_list *self, size_t rank);
+int p2pi_guest_list_agrees(const p2pi_guest_list *self, size_t rank);
+int p2pi_guest_list_all_agree(const p2pi_guest_list *self);
+int p2pi_guest_list_all_approved(const p2pi_guest_list *self);
+/** Log that two sites cannot reach each other, unless that is the news already. */
+void p2pi_guest_list_report_edge(p2pi_guest_list *self, size_t a, size_t b);
+
+/** Returns the tickets and the guests as bytes from malloc, or NULL. `epoch` is the calendar time at which now is 0. */
+uint8_t *p2pi_guest_list_encode(const p2pi_guest_list *self, double epoch, size_t *len);
+/** Restore them in a new list. The guests count as present. Returns 0 if the bytes are invalid. */
+int p2pi_guest_list_decode(p2pi_guest_list *self, const uint8_t *bytes, size_t len, double epoch, double now);
 
 /** The words for a guest in the log, such as "node 2 (bonn)". */
 p2p_node_label p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank);

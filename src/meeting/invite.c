@@ -1,7 +1,9 @@
-/* p2p_swarm_invite: a reception whose offer is a swarm description. */
+/* p2p_swarm_invite: a reception with an agenda. */
 #include "base/fail.h"
 #include "base/host.h"
+#include "meeting/agenda.h"
 #include "meeting/generation.h"
+#include "meeting/meeting_log.h"
 #include "meeting/offer.h"
 #include "meeting/own_card.h"
 #include "meeting/reception.h"
@@ -13,73 +15,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { DAY = 86400, LIFETIME_MAX = 365 * DAY };
 
 typedef struct {
     p2p_meeting meeting;
     p2pi_reception reception;
+    p2pi_agenda agenda;
+    p2pi_journal journal;
     p2p_swarm *settings;
-    const char *data;    /* NULL: none */
     int has_second_port; /* listen_fd serves only the meeting */
-    char *offer;         /* to which this site has agreed */
-    char *draft;         /* about which it is asked */
-    p2p_swarm *preview;  /* of the draft */
 } invitation;
-
-/* ---- the offer */
-
-static p2p_status
-add_known_nodes(const invitation *self, p2p_swarm *swarm)
-{
-    const p2p_card *cards = self->reception.cards;
-    p2p_status st = P2P_OK;
-
-    for (size_t rank = 0; rank < self->reception.nodes && st == P2P_OK; rank++)
-        st = cards[rank].public_key[0] != '\0' ? p2pi_swarm_add_card(swarm, &cards[rank])
-                                               : p2p_swarm_add(swarm, NULL, NULL);
-    return st;
-}
-
-/* The topology shows that the description is valid with these endpoints. */
-static p2p_status
-make_draft(invitation *self)
-{
-    const p2p_meeting *m = &self->meeting;
-    p2p_swarm *swarm;
-    p2p_status st = p2p_swarm_copy_settings(&swarm, self->settings);
-
-    free(self->draft);
-    self->draft = NULL;
-    p2p_swarm_destroy(&self->preview);
-    if (st == P2P_OK && (st = add_known_nodes(self, swarm)) == P2P_OK && m->choose != NULL)
-        st = P2PI_CALLBACK(m->choose(m->user, swarm));
-    if (st == P2P_OK && (st = p2p_swarm_topology(swarm, &(const p2p_topology *){ NULL })) == P2P_OK &&
-        (st = p2pi_offer_make(&self->draft, swarm)) == P2P_OK)
-        st = p2pi_offer_open(&self->preview, self->draft, self->data, NULL, self->reception.nodes);
-    p2p_swarm_destroy(&swarm);
-    return st;
-}
-
-static p2p_status
-settle(void *user, int again, const char **offer)
-{
-    invitation *self = user;
-    const p2p_meeting *m = &self->meeting;
-    p2p_status st = again && self->preview != NULL ? P2P_OK : make_draft(self);
-
-    if (st == P2P_OK && m->agree != NULL && (self->offer == NULL || strcmp(self->offer, self->draft) != 0))
-        st = P2PI_CALLBACK(m->agree(m->user, self->preview, 0, again));
-    if (st != P2P_OK)
-        return st;
-    free(self->offer);
-    *offer = self->offer = self->draft;
-    self->draft = NULL;
-    return P2P_OK;
-}
-
-/* ---- the preparation */
 
 static p2p_status
 check_arguments(p2p_meeting *m, size_t members, size_t guests)
@@ -98,20 +44,48 @@ check_arguments(p2p_meeting *m, size_t members, size_t guests)
     return P2P_OK;
 }
 
-/* People answer invitations, and sites can be cut off for days. */
 static p2p_status
 take_settings(invitation *self, const p2p_swarm *settings)
 {
+    const char *data = p2p_swarm_get(settings, "data");
+    char seconds[16];
     p2p_status st = p2p_swarm_copy_settings(&self->settings, settings);
 
+    snprintf(seconds, sizeof seconds, "%d", P2PI_INVITATION_SECONDS);
     if (st == P2P_OK && !p2pi_swarm_is_given(settings, "connect-timeout"))
-        st = p2p_swarm_set(self->settings, "connect-timeout", "14d");
+        st = p2p_swarm_set(self->settings, "connect-timeout", seconds);
     if (st != P2P_OK)
         return st;
-    self->data = *p2p_swarm_get(settings, "data") != '\0' ? p2p_swarm_get(settings, "data") : NULL;
-    self->reception.ticket.needs_table = self->data != NULL;
+    self->agenda = (p2pi_agenda){ .meeting = &self->meeting,
+                                  .settings = self->settings,
+                                  .door = self->reception.ticket.address,
+                                  .journal = &self->journal,
+                                  .proposal = { .meeting = &self->meeting, .data = *data != '\0' ? data : NULL } };
+    self->reception.ticket.needs_table = *data != '\0';
     self->reception.seconds = self->settings->values.connect_timeout;
     return P2P_OK;
+}
+
+/* The subject has all that the tickets depend on, except the address. Other settings only need a new agreement. */
+static p2p_status
+open_journal(invitation *self)
+{
+    const p2p_meeting *m = &self->meeting;
+    char subject[sizeof self->journal.subject];
+    p2p_status st;
+
+    snprintf(subject, sizeof subject, "%s %zu %d %.40s %.240s", m->identity->public_key, self->reception.nodes,
+             self->reception.ticket.needs_table, m->previous != NULL ? p2pi_generation_link(m->previous).s : "",
+             m->relay != NULL ? m->relay : "");
+    st = p2pi_journal_open(&self->journal, m->journal, subject);
+    if (self->journal.is_continued)
+        p2pi_meeting_log(m, P2PI_MEETING_NOTICE, "continuing the invitation of %s: its tickets stay valid",
+                         m->journal);
+    if (self->journal.is_other)
+        p2pi_meeting_log(m, P2PI_MEETING_WARNING,
+                         "%s is for other sites or another relay: this is a new invitation, with new tickets",
+                         m->journal);
+    return st;
 }
 
 static p2p_status
@@ -126,7 +100,7 @@ open_first(invitation *self)
     snprintf(address, sizeof r->ticket.address, "relay://%s", m->relay != NULL ? m->relay : "");
     if (m->relay != NULL && !p2pi_ticket_is_address(address))
         return p2p_fail(P2P_EINVAL, "relay \"%.80s\": expected HOST:PORT", m->relay);
-    if ((st = p2pi_own_card(own, m, m->relay != NULL ? address : NULL)) != P2P_OK)
+    if ((st = p2pi_own_card(own, m, m->relay != NULL ? address : NULL, self->journal.endpoint)) != P2P_OK)
         return st;
     if (m->relay == NULL)
         strcpy(address, own->endpoint);
@@ -134,31 +108,37 @@ open_first(invitation *self)
     return P2P_OK;
 }
 
-/* The members keep their cards. */
+/* The members keep their cards. A meeting that has begun at the second port stays there. */
 static p2p_status
 open_next(invitation *self)
 {
     p2p_meeting *m = &self->meeting;
     p2pi_reception *r = &self->reception;
-    const int is_running = p2pi_generation_is_running(m);
     char listen[sizeof r->ticket.address + 8];
     size_t rank;
     p2p_status st = p2pi_generation_rank(m, &rank);
+    int is_beside_node;
 
-    if (st == P2P_OK && rank > 0)
+    if (st != P2P_OK)
+        return st;
+    if (rank > 0)
         return p2p_fail(P2P_EINVAL, "this site is %s, but only %s invites: expected a join with `previous`",
                         p2p_swarm_label(m->previous, rank).s, p2p_swarm_label(m->previous, 0).s);
-    if (st != P2P_OK || (st = p2pi_generation_address(m, is_running, &r->ticket)) != P2P_OK ||
-        (st = p2p_swarm_set(self->settings, "previous", p2pi_generation_link(m->previous).s)) != P2P_OK)
-        return st;
     for (rank = 0; rank < r->first; rank++)
         p2pi_swarm_card(m->previous, rank, &r->cards[rank]);
-    if (p2pi_endpoint_is_relay(r->ticket.address))
+    is_beside_node = self->journal.is_continued ? strcmp(self->journal.endpoint, r->cards[0].endpoint) != 0
+                                                : p2pi_generation_is_running(m);
+    if ((st = p2pi_generation_address(m, is_beside_node, &r->ticket)) != P2P_OK ||
+        (st = p2p_swarm_set(self->settings, "previous", p2pi_generation_link(m->previous).s)) != P2P_OK)
+        return st;
+    if (p2pi_endpoint_is_relay(r->ticket.address)) {
+        p2pi_generation_listen(m, &r->cards[0]);
         return P2P_OK;
+    }
     snprintf(listen, sizeof listen, "%s", m->listen != NULL ? m->listen : r->cards[0].endpoint);
     if (!p2pi_ticket_is_address(listen))
         return p2p_fail(P2P_EINVAL, "`listen` \"%.80s\": expected tcp://ADDRESS:PORT", listen);
-    if ((self->has_second_port = is_running))
+    if ((self->has_second_port = is_beside_node))
         p2pi_generation_second_port(listen, sizeof listen);
     return p2pi_listener_bind(&m->listen_fd, listen, 1);
 }
@@ -166,20 +146,56 @@ open_next(invitation *self)
 static p2p_status
 take_place(invitation *self, size_t guests)
 {
+    const p2p_meeting *m = &self->meeting;
     p2pi_reception *r = &self->reception;
+    const char *address = r->ticket.address;
+    p2p_status st;
 
-    r->first = self->meeting.previous != NULL ? p2p_swarm_size(self->meeting.previous) : 1;
+    r->first = m->previous != NULL ? p2p_swarm_size(m->previous) : 1;
     r->nodes = r->first + guests;
     if ((r->cards = calloc(r->nodes, sizeof *r->cards)) == NULL)
         return p2pi_fail_memory("meeting", r->nodes * sizeof *r->cards);
-    return self->meeting.previous != NULL ? open_next(self) : open_first(self);
+    if ((st = open_journal(self)) != P2P_OK || (st = m->previous != NULL ? open_next(self) : open_first(self)))
+        return st;
+    if (self->journal.is_continued && !p2pi_endpoint_is_relay(address) &&
+        strcmp(self->journal.endpoint, address) != 0)
+        return p2p_fail(P2P_EIO,
+                        "the tickets name %s, but this site is now at %s: give that host and free its port, or "
+                        "delete %s to start over",
+                        self->journal.endpoint, address, m->journal);
+    strcpy(self->journal.endpoint, r->cards[0].endpoint);
+    if (self->has_second_port)
+        strcpy(self->journal.endpoint, address);
+    if (!p2pi_endpoint_is_relay(address) || m->listen_fd <= 0)
+        return P2P_OK;
+    return p2pi_beacon_start(&self->agenda.edges.beacon, m->listen_fd, m->identity->public_key);
+}
+
+/* After its decision, the inviter opens no door again. A guest that has missed it finds the nodes (edge_test.h). */
+static p2p_status
+decide(invitation *self, p2p_swarm **out)
+{
+    p2pi_meeting_proposal *proposal = &self->agenda.proposal;
+    p2p_status st = self->journal.promise != NULL ? p2pi_proposal_recall(proposal, self->journal.promise)
+                                                  : p2pi_reception_run(&self->reception);
+
+    if (st == P2P_OK)
+        st = p2pi_proposal_conclude(proposal, out);
+    if (p2pi_reception_is_over(st))
+        p2pi_journal_remove(&self->journal);
+    if (st == P2P_OK && strcmp(p2p_swarm_endpoint(*out, 0), self->reception.cards[0].endpoint) != 0)
+        self->has_second_port = 1;
+    return st;
 }
 
 p2p_status
 p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_meeting *meeting)
 {
     P2PI_NO_CANCEL;
-    invitation self = { .reception = { .meeting = &self.meeting, .settle = settle, .user = &self } };
+    invitation self = { .reception = { .meeting = &self.meeting,
+                                       .journal = &self.journal,
+                                       .lead = p2pi_agenda_lead,
+                                       .user = &self.agenda } };
     p2p_status st;
 
     if (out != NULL)
@@ -189,17 +205,13 @@ p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_
     if ((st = p2pi_meeting_read(&self.meeting, meeting)) != P2P_OK)
         return st;
     if ((st = check_arguments(&self.meeting, p2p_swarm_size(self.meeting.previous), guests)) == P2P_OK &&
-        (st = take_settings(&self, settings)) == P2P_OK && (st = take_place(&self, guests)) == P2P_OK &&
-        (st = p2pi_reception_run(&self.reception)) == P2P_OK)
-        st = p2pi_offer_open(out, self.offer, self.data, self.reception.cards, self.reception.nodes);
-    if (self.has_second_port && self.meeting.listen_fd > 0) {
-        close(self.meeting.listen_fd);
-        self.meeting.listen_fd = 0;
-    }
+        (st = take_settings(&self, settings)) == P2P_OK && (st = take_place(&self, guests)) == P2P_OK)
+        st = decide(&self, out);
+    p2pi_agenda_close(&self.agenda);
+    if (self.has_second_port)
+        p2pi_meeting_close_port(&self.meeting);
+    p2pi_journal_close(&self.journal);
     p2p_swarm_destroy(&self.settings);
-    p2p_swarm_destroy(&self.preview);
-    free(self.offer);
-    free(self.draft);
     free(self.reception.cards);
     return p2pi_meeting_conclude(meeting, &self.meeting, out, st);
 }

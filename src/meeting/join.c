@@ -1,54 +1,25 @@
-/* p2p_swarm_join: a visit whose offer is a swarm description. */
+/* p2p_swarm_join: the attendance of a guest. */
+#include "base/clock.h"
 #include "base/fail.h"
 #include "base/host.h"
+#include "meeting/attendance.h"
 #include "meeting/meeting_code.h"
 #include "meeting/meeting_log.h"
 #include "meeting/offer.h"
 #include "meeting/own_card.h"
-#include "meeting/visit.h"
+#include "swarm/description.h"
 
 #include <p2popt/unstable/units.h>
-#include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-typedef struct {
-    p2p_meeting meeting;
-    p2pi_ticket ticket;
-    char *offer;
-    size_t nodes;
-    p2p_swarm *preview; /* of the offer */
-} guest;
-
+/* These mistakes do not cost the ticket. A ticket does not expire after its first use. */
 static p2p_status
-take_offer(guest *self, const char *offer, size_t nodes)
-{
-    free(self->offer);
-    p2p_swarm_destroy(&self->preview);
-    self->nodes = nodes;
-    if ((self->offer = strdup(offer)) == NULL)
-        return p2pi_fail_memory("meeting", strlen(offer));
-    return p2pi_offer_open(&self->preview, offer, self->meeting.data, NULL, nodes);
-}
-
-static p2p_status
-consider(void *user, const char *offer, size_t rank, size_t nodes, int again)
-{
-    guest *self = user;
-    const p2p_meeting *m = &self->meeting;
-    const p2p_status st = again ? P2P_OK : take_offer(self, offer, nodes);
-
-    return st == P2P_OK && m->agree != NULL ? P2PI_CALLBACK(m->agree(m->user, self->preview, rank, again)) : st;
-}
-
-/* These mistakes do not cost the ticket. */
-static p2p_status
-check_ticket(const guest *self)
+check_ticket(const p2pi_attendance *self)
 {
     const double age = (double)time(NULL) - (double)self->ticket.expiry;
 
-    if (age > 0)
+    if (age > 0 && !self->journal.is_continued)
         return p2p_fail(P2P_EREFUSED, "the ticket expired %s ago, by the clock of this machine: ask for a new one",
                         p2p_quantity_format(P2P_TIME, age).s);
     if (self->ticket.needs_table && self->meeting.data == NULL)
@@ -61,45 +32,72 @@ check_ticket(const guest *self)
 
 /* An old member on the same machine has a port that looks free, because its node has ended. */
 static p2p_status
-visit_with_free_port(guest *self, p2pi_visit *visit, p2p_card **cards)
+visit_with_free_port(p2pi_attendance *self, int is_patient, p2p_swarm **out)
 {
-    p2pi_admission refusal;
     p2p_status st;
 
-    visit->refusal = &refusal;
     do {
-        refusal = P2PI_ADMITTED;
-        st = p2pi_visit_run(visit, cards);
-    } while (refusal == P2PI_REFUSED_DUPLICATE && p2pi_own_card_move(&visit->card, &self->meeting));
-    visit->refusal = NULL;
+        if (strcmp(self->journal.endpoint, self->card.endpoint) != 0) {
+            strcpy(self->journal.endpoint, self->card.endpoint);
+            if ((st = p2pi_journal_save(&self->journal)) != P2P_OK)
+                return st;
+        }
+        st = p2pi_attendance_visit(self, is_patient, out);
+        if (self->last.refusal == P2PI_REFUSED_DUPLICATE)
+            p2pi_edge_test_close(&self->edges); /* its beacon has the port */
+    } while (self->last.refusal == P2PI_REFUSED_DUPLICATE && p2pi_own_card_move(&self->card, &self->meeting));
     return st;
 }
 
-static p2p_status
-visit_inviter(guest *self, p2p_swarm **out)
+static double
+patience_of(const p2pi_attendance *self)
 {
-    const p2pi_ticket *ticket = &self->ticket;
-    p2pi_visit visit = { .meeting = &self->meeting, .ticket = ticket, .consider = consider, .user = self };
-    p2p_card *cards;
-    p2p_status st = p2pi_own_card(&visit.card, &self->meeting, ticket->address);
+    return self->proposal.preview != NULL ? self->proposal.preview->values.connect_timeout : P2PI_INVITATION_SECONDS;
+}
 
-    if (st != P2P_OK)
-        return st;
-    p2pi_meeting_log(&self->meeting, P2PI_MEETING_NOTICE, "pair code %s: the inviter must see this code to approve",
-                     p2pi_pair_code(ticket->key, visit.card.public_key, ticket->secret).s);
-    if ((st = visit_with_free_port(self, &visit, &cards)) == P2P_OK)
-        st = p2pi_offer_open(out, self->offer, self->meeting.data, cards, self->nodes);
-    free(cards);
-    if (st == P2P_OK && p2p_swarm_rank_of(*out, ticket->key, &(size_t){ 0 }) != P2P_OK)
-        return p2p_fail(P2P_EPROTO, "the members from %s do not include the inviter", ticket->address);
+/* A new guest needs an answer at once, because its address may be wrong. Later it outlasts a restart of the inviter. */
+static p2p_status
+attend(p2pi_attendance *self, p2p_swarm **out)
+{
+    double heard = p2pi_clock();
+    p2p_status st = visit_with_free_port(self, self->journal.is_continued, out);
+
+    if (!self->journal.is_continued && !self->last.has_knocked)
+        p2pi_journal_remove(&self->journal);
+    while (st == P2P_OK && *out == NULL) {
+        if (self->last.was_heard)
+            heard = p2pi_clock();
+        if (p2pi_clock() - heard > patience_of(self))
+            return p2p_fail(P2P_ETIMEDOUT, "the inviter at %s has not answered for %s: ask for a new ticket",
+                            self->ticket.address, p2p_quantity_format(P2P_TIME, patience_of(self)).s);
+        st = visit_with_free_port(self, 1, out);
+    }
     return st;
+}
+
+/* The pair code names the ticket and the key, and does not reveal the secret. */
+static p2p_status
+join(p2pi_attendance *self, p2p_swarm **out)
+{
+    const p2p_code code = p2pi_pair_code(self->ticket.key, self->meeting.identity->public_key, self->ticket.secret);
+    p2p_status st;
+
+    if ((st = p2pi_attendance_open(self, code.s, self->meeting.data)) != P2P_OK ||
+        (st = check_ticket(self)) != P2P_OK ||
+        (st = p2pi_own_card(&self->card, &self->meeting, self->ticket.address, self->journal.endpoint)) != P2P_OK)
+        return st;
+    if (self->journal.is_continued)
+        p2pi_meeting_log(&self->meeting, P2PI_MEETING_NOTICE, "continuing the meeting of %s", self->journal.path);
+    p2pi_meeting_log(&self->meeting, P2PI_MEETING_NOTICE, "pair code %s: the inviter must see this code to approve",
+                     code.s);
+    return attend(self, out);
 }
 
 p2p_status
 p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting)
 {
     P2PI_NO_CANCEL;
-    guest self = { .offer = NULL };
+    p2pi_attendance self = { .misses_inviter = 0 };
     p2p_status st;
 
     if (out != NULL)
@@ -108,10 +106,10 @@ p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting)
         return p2pi_fail_null(__func__);
     if ((st = p2pi_meeting_read(&self.meeting, meeting)) != P2P_OK)
         return st;
-    if ((st = p2pi_ticket_parse(&self.ticket, ticket)) == P2P_OK && (st = check_ticket(&self)) == P2P_OK)
-        st = visit_inviter(&self, out);
-    sodium_memzero(&self.ticket, sizeof self.ticket);
-    p2p_swarm_destroy(&self.preview);
-    free(self.offer);
+    self.meeting.previous = NULL;
+    self.meeting.is_running = NULL;
+    if ((st = p2pi_ticket_parse(&self.ticket, ticket)) == P2P_OK)
+        st = join(&self, out);
+    p2pi_attendance_close(&self);
     return p2pi_meeting_conclude(meeting, &self.meeting, out, st);
 }

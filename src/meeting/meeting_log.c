@@ -16,6 +16,7 @@ p2pi_meeting_log(const p2p_meeting *meeting, int level, const char *format, ...)
     va_start(arguments, format);
     p2pi_text_vappend(line, sizeof line, format, arguments);
     va_end(arguments);
+    p2pi_text_make_printable(line);
     meeting->on_log(meeting->user, level, 0, line);
 }
 
@@ -23,8 +24,9 @@ void
 p2pi_meeting_log_swarm(const p2p_meeting *meeting, const p2p_swarm *swarm)
 {
     for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
-        p2pi_meeting_log(meeting, P2PI_MEETING_NOTICE, "member: %s at %s", p2p_swarm_label(swarm, rank).s,
-                         p2p_swarm_endpoint(swarm, rank));
+        p2pi_meeting_log(meeting, P2PI_MEETING_NOTICE, "member: %s at %s, with the key %s",
+                         p2p_swarm_label(swarm, rank).s, p2p_swarm_endpoint(swarm, rank),
+                         p2p_swarm_public_key(swarm, rank));
     p2pi_meeting_log(meeting, P2PI_MEETING_NOTICE, "swarm code %s: all sites must see this code",
                      p2p_swarm_code(swarm).s);
 }

@@ -1,11 +1,13 @@
 #include "meeting/meeting_message.h"
 
 #include "base/cursor.h"
+#include "transport/pair_secret.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-enum { VERSION = 1, REPLY_HEADER = 13 };
+enum { VERSION = 1, REPLY_HEADER = 14 };
 
 #define NEW_TICKET "ask the inviter for a new one"
 
@@ -40,6 +42,52 @@ p2pi_refusal_remedy(p2pi_admission refusal)
     return refusals[refusal].remedy;
 }
 
+p2pi_trouble
+p2pi_trouble_of(p2p_status status)
+{
+    switch (status) {
+    case P2P_EUSER:
+        return P2PI_TROUBLE_STOPPED;
+    case P2P_EREFUSED:
+    case P2P_EPROTO:
+        return P2PI_TROUBLE_DECLINED;
+    case P2P_EIO:
+        return P2PI_TROUBLE_FILE;
+    case P2P_ETIMEDOUT:
+        return P2PI_TROUBLE_LATE;
+    default:
+        return P2PI_TROUBLE_UNFIT;
+    }
+}
+
+const char *
+p2pi_trouble_text(p2pi_trouble trouble)
+{
+    static const char *const texts[P2PI_TROUBLES] = {
+        [P2PI_TROUBLE_NONE] = "",
+        [P2PI_TROUBLE_SILENT] = "does not answer",
+        [P2PI_TROUBLE_STOPPED] = "has left",
+        [P2PI_TROUBLE_DECLINED] = "has not accepted the settings or the members",
+        [P2PI_TROUBLE_UNFIT] = "has not accepted the settings, which do not fit its table or its options",
+        [P2PI_TROUBLE_FILE] = "cannot use a file or a port, for example because its disk is full",
+        [P2PI_TROUBLE_LATE] = "has waited for too long",
+        [P2PI_TROUBLE_EDGE] = "cannot reach each other: one of them must open its port, or repeat its command with "
+                              "another `host`. Otherwise the inviter needs `relay`",
+    };
+
+    return texts[trouble];
+}
+
+int
+p2pi_knock_proof(uint8_t proof[P2PI_SECRET_BYTES], const p2p_identity *own, const char *other,
+                 const char *one_time_key)
+{
+    char subject[64];
+    const int len = snprintf(subject, sizeof subject, "p2popt knock %.40s", one_time_key);
+
+    return p2pi_pair_secret(proof, P2PI_SECRET_BYTES, own, other, subject, (size_t)len);
+}
+
 size_t
 p2pi_knock_encode(const p2pi_knock *knock, uint8_t bytes[P2PI_KNOCK_MAX])
 {
@@ -49,10 +97,13 @@ p2pi_knock_encode(const p2pi_knock *knock, uint8_t bytes[P2PI_KNOCK_MAX])
     p2pi_card_format(&knock->card, card);
     p2pi_write_uint(&w, VERSION, 1);
     p2pi_write_uint(&w, knock->stance, 1);
+    p2pi_write_uint(&w, knock->trouble, 1);
     p2pi_write_bytes(&w, knock->secret, sizeof knock->secret);
     p2pi_write_uint(&w, knock->rank, 4);
     p2pi_write_uint(&w, knock->nodes, 4);
     p2pi_write_bytes(&w, knock->offer, sizeof knock->offer);
+    p2pi_write_bytes(&w, knock->proof, sizeof knock->proof);
+    p2pi_write_bytes(&w, &knock->reached, sizeof knock->reached);
     p2pi_write_bytes(&w, card, strlen(card));
     return (size_t)(w.at - bytes);
 }
@@ -61,19 +112,24 @@ p2p_status
 p2pi_knock_decode(p2pi_knock *out, const uint8_t *bytes, size_t len)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
-    const uint64_t version = p2pi_read_uint(&r, 1), stance = p2pi_read_uint(&r, 1);
-    const uint8_t *secret = p2pi_read_bytes(&r, sizeof out->secret), *offer;
+    const uint64_t version = p2pi_read_uint(&r, 1), stance = p2pi_read_uint(&r, 1), trouble = p2pi_read_uint(&r, 1);
+    const uint8_t *secret = p2pi_read_bytes(&r, sizeof out->secret), *offer, *proof, *reached;
 
     out->rank = (size_t)p2pi_read_uint(&r, 4);
     out->nodes = (size_t)p2pi_read_uint(&r, 4);
     offer = p2pi_read_bytes(&r, sizeof out->offer);
+    proof = p2pi_read_bytes(&r, sizeof out->proof);
+    reached = p2pi_read_bytes(&r, sizeof out->reached);
     if (version != VERSION)
         return p2p_fail(P2P_ENOTSUP, "a knock has version %u: expected %d", (unsigned)version, VERSION);
-    if (r.failed || stance > P2PI_GUEST_HAS_CARDS)
+    if (r.failed || stance > P2PI_GUEST_HAS_CARDS || trouble >= P2PI_TROUBLE_EDGE)
         return p2p_fail(P2P_EPROTO, "a knock is invalid");
     out->stance = (p2pi_stance)stance;
     memcpy(out->secret, secret, sizeof out->secret);
     memcpy(out->offer, offer, sizeof out->offer);
+    out->trouble = (p2pi_trouble)trouble;
+    memcpy(out->proof, proof, sizeof out->proof);
+    memcpy(&out->reached, reached, sizeof out->reached);
     return p2pi_card_parse(&out->card, (const char *)r.at, p2pi_reader_left(&r));
 }
 
@@ -87,6 +143,7 @@ p2pi_reply_encode(const p2pi_reply *reply, size_t *len)
         return NULL;
     w = p2pi_writer_of(bytes, *len);
     p2pi_write_uint(&w, reply->kind, 1);
+    p2pi_write_uint(&w, reply->trouble, 1);
     p2pi_write_uint(&w, reply->rank, 4);
     p2pi_write_uint(&w, reply->nodes, 4);
     p2pi_write_uint(&w, reply->number, 4);
@@ -108,14 +165,15 @@ p2p_status
 p2pi_reply_decode(p2pi_reply *out, const uint8_t *bytes, size_t len)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
-    const uint64_t kind = p2pi_read_uint(&r, 1);
+    const uint64_t kind = p2pi_read_uint(&r, 1), trouble = p2pi_read_uint(&r, 1);
 
+    out->trouble = (p2pi_trouble)trouble;
     out->kind = (p2pi_reply_kind)kind;
     out->rank = (size_t)p2pi_read_uint(&r, 4);
     out->nodes = (size_t)p2pi_read_uint(&r, 4);
     out->number = (size_t)p2pi_read_uint(&r, 4);
     out->text = (p2pi_span){ (const char *)r.at, p2pi_reader_left(&r) };
-    if (r.failed || kind > P2PI_REPLY_REFUSAL || !is_valid(out))
+    if (r.failed || kind > P2PI_REPLY_REFUSAL || trouble >= P2PI_TROUBLES || !is_valid(out))
         return p2p_fail(P2P_EPROTO, "the inviter has sent an invalid reply: expected the same version of p2popt");
     return P2P_OK;
 }

@@ -160,6 +160,9 @@ check(const p2p_swarm *offer, p2p_status status)
         return p2p_fail(status, "security %s: tickets need curve", p2p_swarm_get(offer, "security"));
     if (*p2p_swarm_get(offer, "data") != '\0' && !(p2p_swarm_spec(offer, "shard")->traits & P2P_SPEC_OWN_TABLES))
         return p2p_fail(status, "shard %s: with tickets each site has its own table: expected own", shard);
+    if (strstr(p2p_swarm_spec(offer, "method")->s, "guide=") != NULL) /* the canonical text has no default */
+        return p2p_fail(status, "method %s names a file, which cannot travel with a ticket: expected guide=hub",
+                        p2p_swarm_get(offer, "method"));
     if (p2p_swarm_spec(offer, "mixing")->traits & P2P_SPEC_FILE)
         return p2p_fail(status, "mixing %s names a file, which cannot travel with a ticket: expected a rule",
                         p2p_swarm_get(offer, "mixing"));

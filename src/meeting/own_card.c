@@ -32,16 +32,22 @@ p2pi_meeting_read(p2p_meeting *out, const p2p_meeting *given)
     return sodium_init() >= 0 ? p2pi_zmq_check_identity(out->identity) : p2p_fail(P2P_EIO, "libsodium cannot start");
 }
 
-p2p_status
-p2pi_meeting_conclude(p2p_meeting *given, const p2p_meeting *self, p2p_swarm **swarm, p2p_status status)
+void
+p2pi_meeting_close_port(p2p_meeting *self)
 {
-    given->listen_fd = status == P2P_OK ? self->listen_fd : 0;
-    if (status == P2P_OK)
-        p2pi_meeting_log_swarm(self, *swarm);
-    else
-        p2p_swarm_destroy(swarm);
-    if (status != P2P_OK && self->listen_fd > 0)
+    if (self->listen_fd > 0)
         close(self->listen_fd);
+    self->listen_fd = 0;
+}
+
+p2p_status
+p2pi_meeting_conclude(p2p_meeting *given, p2p_meeting *self, p2p_swarm **swarm, p2p_status status)
+{
+    if (status != P2P_OK) {
+        p2p_swarm_destroy(swarm);
+        p2pi_meeting_close_port(self);
+    }
+    given->listen_fd = self->listen_fd;
     return status;
 }
 
@@ -61,7 +67,7 @@ complete(const char *host, char endpoint[ENDPOINT_SIZE])
 }
 
 static p2p_status
-listen_as(p2p_meeting *m, const char *host, char endpoint[ENDPOINT_SIZE])
+listen_as(p2p_meeting *m, const char *host, const char *earlier, char endpoint[ENDPOINT_SIZE])
 {
     const int has_port = complete(host, endpoint);
     p2p_status st;
@@ -72,6 +78,8 @@ listen_as(p2p_meeting *m, const char *host, char endpoint[ENDPOINT_SIZE])
                         "host \"%.80s\": expected HOST[:PORT] at which the others reach this site, or nat", host);
     if (m->listen != NULL && !(strncmp(m->listen, "tcp://", 6) == 0 && p2pi_endpoint_is(m->listen)))
         return p2p_fail(P2P_EINVAL, "`listen` \"%.80s\": expected tcp://ADDRESS:PORT", m->listen);
+    if (!has_port && strncmp(earlier, endpoint, (size_t)(strrchr(endpoint, ':') + 1 - endpoint)) == 0)
+        snprintf(endpoint, ENDPOINT_SIZE, "%s", earlier);
     if (m->listen != NULL)
         st = p2pi_listener_bind(&m->listen_fd, m->listen, 1);
     else
@@ -103,14 +111,14 @@ guess_host(char host[P2PI_ADDRESS_TEXT], const char *address)
 
 /* A guest that needs a proxy to reach the inviter is not in its network. */
 static p2p_status
-find_endpoint(p2p_meeting *m, const char *address, char endpoint[ENDPOINT_SIZE])
+find_endpoint(p2p_meeting *m, const char *address, const char *earlier, char endpoint[ENDPOINT_SIZE])
 {
     char host[P2PI_ADDRESS_TEXT];
     p2pi_dial dial;
     p2p_status st;
 
     if (m->host != NULL && strcmp(m->host, "nat") != 0)
-        return listen_as(m, m->host, endpoint);
+        return listen_as(m, m->host, earlier, endpoint);
     if (address != NULL && (st = p2pi_dial_plan(&dial, &(p2pi_way){ .endpoint = address })) != P2P_OK)
         return st;
     if (m->host != NULL || (address != NULL && p2pi_dial_is_needed(&dial))) {
@@ -121,7 +129,7 @@ find_endpoint(p2p_meeting *m, const char *address, char endpoint[ENDPOINT_SIZE])
                                             "expected a host too",
                                             m->listen, endpoint);
     }
-    if ((st = guess_host(host, address)) == P2P_OK && (st = listen_as(m, host, endpoint)) == P2P_OK)
+    if ((st = guess_host(host, address)) == P2P_OK && (st = listen_as(m, host, earlier, endpoint)) == P2P_OK)
         p2pi_meeting_log(m, P2PI_MEETING_NOTICE,
                          "guessing that the others reach this site at %s; if not, give a host or use a relay",
                          endpoint);
@@ -129,10 +137,10 @@ find_endpoint(p2p_meeting *m, const char *address, char endpoint[ENDPOINT_SIZE])
 }
 
 p2p_status
-p2pi_own_card(p2p_card *out, p2p_meeting *meeting, const char *address)
+p2pi_own_card(p2p_card *out, p2p_meeting *meeting, const char *address, const char *earlier)
 {
     char endpoint[ENDPOINT_SIZE], machine[256] = "";
-    const p2p_status st = find_endpoint(meeting, address, endpoint);
+    const p2p_status st = find_endpoint(meeting, address, earlier, endpoint);
 
     if (st != P2P_OK)
         return st;

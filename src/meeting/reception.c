@@ -3,11 +3,9 @@
 #include "base/clock.h"
 #include "base/fail.h"
 #include "base/text.h"
-#include "meeting/guest_list.h"
 #include "meeting/meeting_code.h"
 #include "meeting/meeting_log.h"
-#include "meeting/old_members.h"
-#include "transport/host_name.h"
+#include "meeting/proposal.h"
 
 #include <math.h>
 #include <p2popt/unstable/swarm_details.h>
@@ -30,80 +28,66 @@ typedef struct {
     const p2p_meeting *meeting;
     p2pi_door *door;
     p2pi_guest_list list;
-    p2pi_old_members *members;
-    const char *offer; /* NULL: none yet */
-    uint8_t digest[P2PI_OFFER_DIGEST];
-    uint64_t asked;             /* serial of the guest about which the program was asked last */
-    uint64_t settling, settled; /* 1 + the number of arrivals for which `settle` was called last, and has succeeded */
-    char *cards;                /* their text, after all have agreed */
+    uint64_t asked;  /* serial of the guest about which the program was asked last */
+    uint64_t saved;  /* the changes of the list that the journal has */
+    size_t expected; /* tickets for which the door waits */
+    char *cards;     /* their text, after all have agreed */
     double swept;
     unsigned refusals;
-    int is_flooded, has_trouble, has_failed;
+    int expects_members, is_flooded, has_trouble;
+    p2pi_news farewell; /* of the inviter, after its failure */
+    int is_over;
 } reception;
 
 /* ---- replies */
 
-static int
-is_approved(const p2pi_place *place)
-{
-    return place->is_approved && !place->is_absent;
-}
-
-static int
-has_offer(const reception *self, const p2pi_place *place)
-{
-    return memcmp(place->knock.offer, self->digest, sizeof self->digest) == 0;
-}
-
-static int
-is_ready(const reception *self, size_t rank)
-{
-    const p2pi_place *place = &self->list.places[rank];
-
-    return is_approved(place) && has_offer(self, place) && place->knock.stance == P2PI_GUEST_AGREES;
-}
-
-static int
-lacks(const reception *self, size_t rank)
-{
-    return rank < self->list.first ? p2pi_old_members_lack(self->members, rank) : !is_ready(self, rank);
-}
-
 static size_t
 count_ready(const reception *self)
 {
-    size_t ready = 0;
+    size_t ready = 1;
 
-    for (size_t rank = 0; rank < self->list.nodes; rank++)
-        ready += (size_t)!lacks(self, rank);
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        ready += (size_t)p2pi_guest_list_agrees(&self->list, rank);
     return ready;
 }
 
+/* An offer with cards is outdated as soon as a card changes. */
 static void
 answer(reception *self, size_t rank)
 {
-    const p2pi_place *place = &self->list.places[rank];
-    p2pi_reply reply = { .kind = P2PI_REPLY_WAIT, .rank = rank, .nodes = self->list.nodes };
+    const p2pi_guest_list *list = &self->list;
+    const p2pi_place *place = &list->places[rank];
+    const p2pi_news *news = self->farewell.trouble != P2PI_TROUBLE_NONE ? &self->farewell : &list->news;
+    p2pi_reply reply = { .kind = P2PI_REPLY_WAIT, .rank = rank, .nodes = list->nodes };
 
-    if (self->has_failed) {
-        reply = (p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = P2PI_REFUSED_ENDED };
-    } else if (self->cards != NULL && place->knock.stance != P2PI_GUEST_HAS_CARDS) {
+    if (place->is_approved) {
+        reply.trouble = news->trouble;
+        reply.text = p2pi_span_of(news->sites);
+        reply.number = count_ready(self);
+    } else {
+        reply.text = p2pi_span_of("");
+    }
+    if (self->is_over || place->knock.stance == P2PI_GUEST_LEAVES) { /* it acknowledges a farewell */
+        reply.kind = P2PI_REPLY_REFUSAL;
+        reply.number = P2PI_REFUSED_ENDED;
+    } else if (self->cards != NULL && place->knock.stance != P2PI_GUEST_HAS_CARDS &&
+               p2pi_guest_list_has_offer(list, rank)) {
         reply.kind = P2PI_REPLY_CARDS;
         reply.text = p2pi_span_of(self->cards);
-    } else if (place->is_approved && !has_offer(self, place)) {
+    } else if (place->is_approved && list->offer != NULL && list->offered == list->roster &&
+               !p2pi_guest_list_has_offer(list, rank) && news == &list->news) {
         reply.kind = P2PI_REPLY_OFFER;
-        reply.text = p2pi_span_of(self->offer);
-    } else if (place->is_approved) {
-        reply.number = count_ready(self);
+        reply.text = p2pi_span_of(list->offer);
     }
-    p2pi_door_send(self->door, &place->caller, &reply);
+    if (place->caller.len > 0)
+        p2pi_door_send(self->door, &place->caller, &reply);
 }
 
 static void
 answer_all(reception *self)
 {
-    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
-        if (self->list.places[rank].serial != 0)
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        if (self->list.places[rank].serial != 0 && !self->list.places[rank].is_absent)
             answer(self, rank);
 }
 
@@ -134,47 +118,33 @@ code_of(const reception *self, size_t rank)
 }
 
 static void
-log_arrival(const reception *self, size_t rank, const char *address)
+log_agreement(const reception *self, size_t rank)
 {
-    const p2p_node_label label = p2pi_guest_list_label(&self->list, rank);
-    const char *endpoint = self->list.cards[rank].endpoint;
+    const int step = self->config->shares_secret ? P2PI_STEP_SETTINGS : self->list.offer[0];
 
-    p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s has arrived at %s, with the pair code %s", label.s,
-                     endpoint, code_of(self, rank).s);
-    if (!self->config->shares_secret && self->list.nodes > 2 && strncmp(endpoint, "tcp://", 6) == 0 &&
-        !p2pi_host_is_named(endpoint) && strstr(endpoint, address) == NULL)
-        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING,
-                         "%s connects from %s, so the other guests may not reach it: sites behind NAT need a relay",
-                         label.s, address);
-}
-
-static void
-take_stance(reception *self, size_t rank, int was_ready)
-{
-    const p2pi_stance stance = self->list.places[rank].knock.stance;
-    const p2p_node_label label = p2pi_guest_list_label(&self->list, rank);
-
-    if (self->cards == NULL && (stance == P2PI_GUEST_DECLINES || stance == P2PI_GUEST_LEAVES)) {
-        if (!self->has_failed)
-            p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s %s", label.s,
-                             stance == P2PI_GUEST_DECLINES ? "has not accepted the settings" : "has left");
-        send_refusal(self, &self->list.places[rank].caller, P2PI_REFUSED_USED);
-        p2pi_guest_list_remove(&self->list, rank, P2PI_REFUSED_USED);
-        return;
-    }
-    if (!was_ready && is_ready(self, rank))
-        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s has agreed: %zu of %zu sites are ready", label.s,
-                         count_ready(self), self->list.nodes);
-    answer(self, rank);
+    if (step == P2PI_STEP_SETTINGS || step == P2PI_STEP_MEMBERS)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s%s has %s: %zu of %zu sites are ready",
+                         rank < self->list.first ? "the member " : "", p2pi_guest_list_label(&self->list, rank).s,
+                         step == P2PI_STEP_SETTINGS ? "agreed" : "confirmed the members", count_ready(self),
+                         self->list.nodes);
 }
 
 static int
 is_ready_guest(const reception *self, const char *key)
 {
-    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
         if (strcmp(self->list.cards[rank].public_key, key) == 0)
-            return is_ready(self, rank);
+            return p2pi_guest_list_agrees(&self->list, rank);
     return 0;
+}
+
+static int
+proves_key(const reception *self, const p2pi_knock *knock, const p2pi_delivery *delivery)
+{
+    uint8_t proof[P2PI_SECRET_BYTES];
+
+    return p2pi_knock_proof(proof, self->meeting->identity, knock->card.public_key, delivery->key) &&
+           sodium_memcmp(proof, knock->proof, sizeof proof) == 0;
 }
 
 /* After the cards have left, the node of a guest can connect. Its messages are no knocks. */
@@ -182,23 +152,22 @@ static void
 take(reception *self, const p2pi_delivery *delivery)
 {
     const uint64_t arrivals = self->list.arrivals;
-    const int was_ready = is_ready_guest(self, delivery->key);
     p2pi_knock knock;
     const p2p_status st = p2pi_knock_decode(&knock, delivery->bytes, delivery->len);
+    const int was_ready = st == P2P_OK && is_ready_guest(self, knock.card.public_key);
     p2pi_admission refusal = st == P2P_ENOTSUP ? P2PI_REFUSED_VERSION : P2PI_REFUSED_CARD;
     size_t rank = 0;
 
-    if (st == P2P_OK && p2pi_old_members_take(self->members, delivery, &knock)) {
-        sodium_memzero(&knock, sizeof knock);
-        return;
-    }
-    if (st == P2P_OK && strcmp(knock.card.public_key, delivery->key) == 0)
+    if (st == P2P_OK && proves_key(self, &knock, delivery))
         refusal = p2pi_guest_list_admit(&self->list, &knock, p2pi_clock(), &rank);
     if (refusal == P2PI_ADMITTED) {
         self->list.places[rank].caller = delivery->from;
         if (self->list.arrivals > arrivals)
-            log_arrival(self, rank, delivery->address);
-        take_stance(self, rank, was_ready);
+            p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s has arrived at %s, with the pair code %s",
+                             p2pi_guest_list_label(&self->list, rank).s, knock.card.endpoint, code_of(self, rank).s);
+        if (!was_ready && p2pi_guest_list_agrees(&self->list, rank))
+            log_agreement(self, rank);
+        answer(self, rank);
     } else if (st == P2P_OK ? knock.stance <= P2PI_GUEST_AGREES : self->cards == NULL) {
         refuse(self, delivery, refusal);
     } else if (st == P2P_OK) {
@@ -226,10 +195,10 @@ belongs_to_guest(const void *user, int fd)
     const reception *self = user;
     const p2pi_guest_list *list = &self->list;
 
-    for (size_t rank = list->first; rank < list->nodes; rank++)
-        if (list->places[rank].serial != 0 && list->places[rank].caller.fd == fd)
+    for (size_t rank = 1; rank < list->nodes; rank++)
+        if (list->places[rank].caller.len > 0 && list->places[rank].caller.fd == fd)
             return 1;
-    return p2pi_old_members_own(self->members, fd);
+    return 0;
 }
 
 /* A guest whose handshake is interrupted connects again. */
@@ -260,11 +229,40 @@ hand_out(const reception *self, const p2pi_issued_ticket *issued)
     char text[P2PI_TICKET_TEXT];
 
     memcpy(ticket.secret, issued->secret, sizeof ticket.secret);
-    ticket.expiry = (uint64_t)time(NULL) + (uint64_t)ceil(self->meeting->lifetime);
+    ticket.expiry = (uint64_t)ceil((double)time(NULL) + issued->expiry - p2pi_clock());
     p2pi_ticket_format(&ticket, text);
     self->meeting->on_ticket(self->meeting->user, issued->rank, text);
     sodium_memzero(&ticket, sizeof ticket);
     sodium_memzero(text, sizeof text);
+}
+
+static p2p_status
+save(reception *self)
+{
+    p2pi_journal *journal = self->config->journal;
+
+    if (journal == NULL || self->saved == self->list.changes)
+        return P2P_OK;
+    self->saved = self->list.changes;
+    if (journal->guests != NULL)
+        sodium_memzero(journal->guests, journal->guests_len);
+    free(journal->guests);
+    journal->guests = p2pi_guest_list_encode(&self->list, (double)time(NULL) - p2pi_clock(), &journal->guests_len);
+    return journal->guests != NULL ? p2pi_journal_save(journal) : p2pi_fail_memory("meeting", journal->guests_len);
+}
+
+/* The tickets come first: the door tests the relay with its first connection, which a member could take at once. */
+static p2p_status
+expect_callers(reception *self)
+{
+    p2p_status st = P2P_OK;
+
+    while (st == P2P_OK && self->expected < self->list.issued)
+        st = p2pi_door_expect(self->door, self->list.tickets[self->expected++].secret);
+    for (size_t rank = 1; st == P2P_OK && rank < self->list.first && !self->expects_members; rank++)
+        st = p2pi_door_expect(self->door, self->list.places[rank].knock.secret);
+    self->expects_members = 1;
+    return st;
 }
 
 static p2p_status
@@ -273,8 +271,8 @@ issue_tickets(reception *self)
     const p2pi_issued_ticket *issued;
     p2p_status st;
 
-    while ((st = p2pi_guest_list_issue(&self->list, p2pi_clock(), &issued)) == P2P_OK && issued != NULL &&
-           (st = p2pi_door_expect(self->door, issued->secret)) == P2P_OK)
+    while ((st = p2pi_guest_list_issue(&self->list, p2pi_clock(), &issued)) == P2P_OK &&
+           (st = save(self)) == P2P_OK && (st = expect_callers(self)) == P2P_OK && issued != NULL)
         hand_out(self, issued);
     return st;
 }
@@ -298,6 +296,7 @@ approve_guests(reception *self)
 {
     const p2p_meeting *m = self->meeting;
 
+    self->list.is_approving = 0;
     for (size_t rank; (rank = next_to_approve(self)) != 0;) {
         p2pi_place *place = &self->list.places[rank];
         const p2p_status st = m->approve == NULL ? P2P_OK
@@ -305,12 +304,11 @@ approve_guests(reception *self)
                                                               self->asked == place->serial);
 
         self->asked = place->serial;
-        if (st == P2P_ETIMEDOUT)
+        if ((self->list.is_approving = st == P2P_ETIMEDOUT))
             return;
-        if ((place->is_approved = st == P2P_OK)) {
-            answer(self, rank);
+        self->list.changes++;
+        if ((place->is_approved = st == P2P_OK))
             continue;
-        }
         p2pi_meeting_log(m, P2PI_MEETING_NOTICE, "%s is refused, and its ticket is void",
                          p2pi_guest_list_label(&self->list, rank).s);
         send_refusal(self, &place->caller, P2PI_REFUSED_BY_INVITER);
@@ -318,71 +316,35 @@ approve_guests(reception *self)
     }
 }
 
-static int
-all_are_approved(const reception *self)
-{
-    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
-        if (!is_approved(&self->list.places[rank]))
-            return 0;
-    return 1;
-}
-
-static p2p_status
-settle(reception *self)
-{
-    const p2pi_reception *c = self->config;
-    const uint64_t state = self->list.arrivals + 1;
-    const char *offer;
-    const p2p_status st = c->settle(c->user, self->settling == state, &offer);
-
-    self->settling = state;
-    if (st != P2P_OK)
-        return st == P2P_ETIMEDOUT ? P2P_OK : st;
-    self->settled = state;
-    self->offer = offer;
-    p2pi_offer_digest(p2pi_span_of(offer), c->nodes, self->digest);
-    answer_all(self);
-    return P2P_OK;
-}
-
-/* All guests have agreed. The old members of a new generation are next. */
 static p2p_status
 release_cards(reception *self)
 {
-    char *cards = p2pi_cards_format(self->list.cards, self->list.nodes);
-    int is_done;
-    p2p_status st;
-
-    if (cards == NULL)
+    if ((self->cards = p2pi_cards_format(self->list.cards, self->list.nodes)) == NULL)
         return p2pi_fail_memory("meeting", self->list.nodes * P2PI_CARD_TEXT);
-    if ((st = p2pi_old_members_advance(self->members, self->offer, cards, &is_done)) != P2P_OK || !is_done) {
-        free(cards);
-        return st;
-    }
-    self->cards = cards;
-    answer_all(self);
     return P2P_OK;
 }
 
+/* The guests learn of each change at once, but only after the journal has it. */
 static p2p_status
 advance(reception *self)
 {
-    p2p_status st;
+    const p2pi_guest_list before = self->list;
+    int is_done = 0;
+    p2p_status st = P2P_OK;
 
-    if (self->offer == NULL)
-        return settle(self);
-    p2pi_guest_list_review(&self->list, p2pi_clock());
-    watch_door(self);
-    approve_guests(self);
-    if ((st = issue_tickets(self)) != P2P_OK || (st = p2pi_old_members_expect(self->members)) != P2P_OK ||
-        !all_are_approved(self))
+    if (self->list.offer != NULL) {
+        p2pi_guest_list_review(&self->list, p2pi_clock());
+        watch_door(self);
+        approve_guests(self);
+        st = issue_tickets(self);
+    }
+    if (st != P2P_OK || (st = self->config->lead(self->config->user, &self->list, &is_done)) != P2P_OK ||
+        (is_done && (st = release_cards(self)) != P2P_OK))
         return st;
-    if (self->settled != self->list.arrivals + 1)
-        return settle(self);
-    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
-        if (!is_ready(self, rank))
-            return P2P_OK;
-    return release_cards(self);
+    if (is_done || before.changes != self->list.changes || before.offered != self->list.offered ||
+        memcmp(before.digest, self->list.digest, sizeof before.digest) != 0)
+        answer_all(self);
+    return P2P_OK;
 }
 
 /* ---- the whole meeting */
@@ -392,8 +354,8 @@ fail_late(const reception *self)
 {
     char missing[128] = "";
 
-    for (size_t rank = 0; rank < self->list.nodes; rank++)
-        if (lacks(self, rank))
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        if (!p2pi_guest_list_agrees(&self->list, rank))
             p2pi_text_append(missing, sizeof missing, "%s%zu", missing[0] != '\0' ? ", " : "", rank);
     return p2p_fail(P2P_ETIMEDOUT, "%s: only %zu of %zu nodes are ready after %s, not node %s: raise connect-timeout",
                     self->config->ticket.address, count_ready(self), self->list.nodes,
@@ -415,36 +377,56 @@ gather(reception *self)
     return st;
 }
 
-/* A guest that misses its cards is a node that does not start. The other nodes treat that. */
+/* A guest that misses its cards finds the nodes (edge_test.h). */
 static void
 await_receipts(reception *self)
 {
     const double until = p2pi_clock() + P2PI_MEETING_SILENCE;
 
-    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
         while (self->list.places[rank].knock.stance == P2PI_GUEST_AGREES && p2pi_clock() < until)
             receive(self);
-    while (p2pi_old_members_await_receipt(self->members) && p2pi_clock() < until)
-        receive(self);
 }
 
-/* ZeroMQ drops unread messages with their connection, so the door stays open until the guests have left. */
+int
+p2pi_reception_is_over(p2p_status status)
+{
+    return status == P2P_EREFUSED || status == P2P_ETIMEDOUT;
+}
+
+/* ZeroMQ drops unread messages with their connection, so the door stays open for a while. */
 static void
 dismiss_guests(reception *self, p2p_status status)
 {
-    const double until = p2pi_clock() + P2PI_MEETING_SILENCE;
+    const p2pi_journal *journal = self->config->journal;
+    const p2pi_trouble trouble = p2pi_trouble_of(status);
     char error[1024];
+    double until;
 
     snprintf(error, sizeof error, "%s", p2p_last_error());
-    self->has_failed = 1;
-    p2pi_old_members_dismiss(self->members);
+    self->is_over = journal == NULL || journal->path == NULL || p2pi_reception_is_over(status);
+    until = p2pi_clock() + (self->is_over ? P2PI_MEETING_SILENCE : 0.5);
+    self->farewell = (p2pi_news){ .trouble = trouble == P2PI_TROUBLE_DECLINED ? P2PI_TROUBLE_STOPPED : trouble };
+    snprintf(self->farewell.sites, sizeof self->farewell.sites, "%s", p2pi_guest_list_label(&self->list, 0).s);
+    if (trouble == P2PI_TROUBLE_DECLINED && self->list.news.trouble == P2PI_TROUBLE_DECLINED)
+        self->farewell = self->list.news;
     answer_all(self);
-    for (size_t rank = self->list.first; rank < self->list.nodes; rank++)
-        while (self->list.places[rank].serial != 0 && !self->list.places[rank].is_absent && p2pi_clock() < until)
+    for (size_t rank = 1; rank < self->list.nodes; rank++)
+        while (self->list.places[rank].caller.len > 0 && !self->list.places[rank].is_absent && p2pi_clock() < until)
             receive(self);
-    while (p2pi_old_members_await_receipt(self->members) && p2pi_clock() < until)
-        receive(self);
     p2p_fail(status, "%s", error);
+}
+
+static p2p_status
+restore(reception *self)
+{
+    const p2pi_journal *journal = self->config->journal;
+    const double now = p2pi_clock();
+
+    if (journal == NULL || journal->guests == NULL ||
+        p2pi_guest_list_decode(&self->list, journal->guests, journal->guests_len, (double)time(NULL) - now, now))
+        return P2P_OK;
+    return p2p_fail(P2P_EIO, "%s is damaged: delete the file to start over", journal->path);
 }
 
 p2p_status
@@ -464,14 +446,13 @@ p2pi_reception_run(const p2pi_reception *c)
     if ((st = p2pi_guest_list_open(&self.list)) == P2P_OK &&
         (st = p2pi_door_open(&self.door, c->meeting->identity, c->ticket.address, c->meeting->listen_fd, callers,
                              callers + P2PI_SPARE_TICKETS)) == P2P_OK &&
-        (st = p2pi_old_members_open(&self.members, c->meeting, self.door, c->nodes)) == P2P_OK) {
+        (st = restore(&self)) == P2P_OK) {
         if ((st = gather(&self)) == P2P_OK)
             await_receipts(&self);
         else
             dismiss_guests(&self, st);
     }
     p2pi_door_close(&self.door);
-    p2pi_old_members_close(&self.members);
     p2pi_guest_list_close(&self.list);
     free(self.cards);
     return st;

@@ -1,11 +1,12 @@
 /*
- * The side of the inviter in a meeting. An approved guest gets the offer. When all guests are approved, the offer is
- * settled, and may change. When all have agreed to the settled offer, they get the cards.
+ * The side of the inviter in a meeting. An approved guest gets the offer. When the meeting is done, all get the cards.
+ * The inviter waits only a few seconds for their receipts.
  */
 #ifndef P2PI_RECEPTION_H
 #define P2PI_RECEPTION_H
 
-#include "meeting/meeting_message.h"
+#include "meeting/guest_list.h"
+#include "meeting/journal.h"
 
 #include <p2popt/meeting.h>
 
@@ -16,13 +17,14 @@ typedef struct {
     p2p_card *cards;            /* of all nodes. Those of the guests are zeroed, and are the result */
     size_t first, nodes;        /* the guests have the ranks from `first` on */
     double seconds;             /* maximum duration */
-    /**
-     * Make the offer for the present cards, before the first ticket and when the cards are complete. The text must stay
-     * valid until the next success. After P2P_ETIMEDOUT, it is called with again = 1.
-     */
-    p2p_status (*settle)(void *user, int again, const char **offer);
+    p2pi_journal *journal;      /* NULL: none */
+    /** Called repeatedly. It publishes the offers, and sets *is_done. The tickets follow the first offer. */
+    p2p_status (*lead)(void *user, p2pi_guest_list *list, int *is_done);
     void *user;
 } p2pi_reception;
+
+/** Returns 1 if this failure ends an invitation with a journal. Other failures only interrupt it. */
+int p2pi_reception_is_over(p2p_status status);
 
 /** Errors: as p2p_swarm_invite. */
 p2p_status p2pi_reception_run(const p2pi_reception *config);

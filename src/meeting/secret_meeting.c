@@ -30,12 +30,13 @@ derive(const char *secret, p2p_identity *door, p2pi_ticket *ticket)
 }
 
 static p2p_status
-give_note(void *user, int again, const char **offer)
+give_note(void *user, p2pi_guest_list *list, int *is_done)
 {
     const p2pi_secret_meeting *c = user;
 
-    (void)again;
-    *offer = c->note != NULL ? c->note : "";
+    if (list->offer == NULL || list->offered != list->roster)
+        return p2pi_guest_list_publish(list, 0, c->note != NULL ? c->note : "");
+    *is_done = p2pi_guest_list_all_agree(list);
     return P2P_OK;
 }
 
@@ -61,7 +62,7 @@ receive_ranks(p2pi_secret_meeting *c, p2p_meeting *meeting, const p2pi_ticket *t
                                  .first = 1,
                                  .nodes = c->nodes,
                                  .seconds = c->seconds,
-                                 .settle = give_note,
+                                 .lead = give_note,
                                  .user = c };
     char anywhere[32];
     p2p_status st;

@@ -9,11 +9,12 @@
 
 #include <p2popt/unstable/units.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { TICK = 50 /* milliseconds */, REPLY_LIMIT = P2PI_MEETING_NODES_MAX * P2PI_CARD_TEXT, BATCH = 64 };
-/* Seconds: between two knocks, until the first reply, between two replies, and until the door closes. */
+/* Seconds: between two knocks, until the first reply, the same with a connection, and until the door closes. */
 enum { PERIOD = 1, FIRST_REPLY = 10, PATIENCE = 120, FAREWELL = 2 };
 
 typedef struct {
@@ -22,10 +23,13 @@ typedef struct {
     const char *address;
     void *context, *dealer, *monitor;
     p2pi_tunnel *tunnel;
+    p2p_identity one_time;
     p2pi_knock knock;
+    p2pi_visit_log log;
+    p2pi_news news;
     double began, knocked, heard; /* heard: 0 before the first reply */
     double failing_since;         /* of the handshakes. 0: the last one has not failed */
-    int is_connected, is_unwelcome, misses_inviter, has_warned;
+    int is_connected, is_over, has_warned;
     char *offer; /* NULL: none yet */
     int was_asked;
     size_t rank, nodes, ready;
@@ -40,14 +44,15 @@ connect_to_door(visit *self)
 {
     const p2pi_ticket *ticket = self->config->ticket;
     p2pi_way way = { .endpoint = ticket->address, .side = 1, .direct = self->config->nodes > 0 };
-    const p2p_status st = p2pi_zmq_context(&self->context, 8, 18);
+    p2p_status st = p2p_identity_new(&self->one_time);
 
-    if (st != P2P_OK)
+    if (st != P2P_OK || (st = p2pi_zmq_context(&self->context, 8, 18)) != P2P_OK)
         return st;
+    if (!p2pi_knock_proof(self->knock.proof, self->meeting->identity, ticket->key, self->one_time.public_key))
+        return p2p_fail(P2P_EPARSE, "the key of the inviter at %s is invalid", ticket->address);
     self->dealer = p2pi_zmq_socket(self->context, ZMQ_DEALER, ticket->address, REPLY_LIMIT, 0.5);
     if (self->dealer == NULL || !p2pi_zmq_limit(self->dealer, 0, P2PI_MEETING_SILENCE) ||
-        !p2pi_zmq_set(self->dealer, ZMQ_IMMEDIATE, 1) ||
-        !p2pi_zmq_set_identity(self->dealer, self->meeting->identity) ||
+        !p2pi_zmq_set(self->dealer, ZMQ_IMMEDIATE, 1) || !p2pi_zmq_set_identity(self->dealer, &self->one_time) ||
         zmq_setsockopt(self->dealer, ZMQ_CURVE_SERVERKEY, ticket->key, sizeof ticket->key) != 0 ||
         !p2pi_zmq_monitor(&self->monitor, self->context, self->dealer, ZMQ_EVENT_ALL))
         return p2p_fail(P2P_EIO, "%s cannot be connected to: %s", ticket->address, zmq_strerror(zmq_errno()));
@@ -74,7 +79,7 @@ take_events(visit *self)
         if ((event == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL || event == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL) &&
             self->failing_since == 0)
             self->failing_since = p2pi_clock();
-        self->is_unwelcome |= event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
+        self->log.found_node |= event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
     }
 }
 
@@ -84,8 +89,10 @@ knock(visit *self)
     uint8_t bytes[P2PI_KNOCK_MAX];
 
     if (p2pi_zmq_has(self->dealer, ZMQ_POLLOUT) &&
-        p2pi_zmq_send_bytes(self->dealer, bytes, p2pi_knock_encode(&self->knock, bytes), 0))
+        p2pi_zmq_send_bytes(self->dealer, bytes, p2pi_knock_encode(&self->knock, bytes), 0)) {
         self->knocked = p2pi_clock();
+        self->log.has_knocked = 1;
+    }
     sodium_memzero(bytes, sizeof bytes);
 }
 
@@ -118,8 +125,7 @@ take_offer(visit *self, const p2pi_reply *reply)
     p2pi_offer_digest(reply->text, reply->nodes, digest);
     if (memcmp(digest, self->knock.offer, sizeof digest) == 0)
         return P2P_OK;
-    if (self->offer != NULL && self->config->was_heard == NULL)
-        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "the inviter has changed the settings");
+    self->knock.reached = (p2pi_rank_set){ { 0 } };
     free(self->offer);
     if ((self->offer = strndup(reply->text.at, reply->text.len)) == NULL)
         return p2pi_fail_memory("meeting", reply->text.len);
@@ -136,8 +142,7 @@ is_own(const visit *self, const p2p_card *card)
 {
     const p2pi_visit *c = self->config;
 
-    return strcmp(card->public_key, c->card.public_key) == 0 && strcmp(card->signing_key, c->card.signing_key) == 0 &&
-           strcmp(card->endpoint, c->card.endpoint) == 0 &&
+    return p2pi_card_is_same_site(card, &c->card) &&
            (c->nodes == 0 || (c->nodes == self->nodes && c->rank == self->rank));
 }
 
@@ -159,8 +164,21 @@ take_cards(visit *self, const p2pi_reply *reply)
 }
 
 static void
+take_news(visit *self, const p2pi_reply *reply)
+{
+    p2pi_news news = { .trouble = reply->trouble };
+
+    snprintf(news.sites, sizeof news.sites, "%.*s", (int)(reply->text.len % sizeof news.sites), reply->text.at);
+    if (news.trouble != P2PI_TROUBLE_NONE &&
+        (news.trouble != self->news.trouble || strcmp(news.sites, self->news.sites) != 0))
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "%s %s", news.sites, p2pi_trouble_text(news.trouble));
+    self->news = news;
+}
+
+static void
 take_progress(visit *self, const p2pi_reply *reply)
 {
+    take_news(self, reply);
     if (self->knock.stance == P2PI_GUEST_AGREES && reply->number != self->ready && reply->number > 1 &&
         reply->number < reply->nodes)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%zu of %zu sites are ready: waiting for the others",
@@ -175,9 +193,9 @@ take_reply(visit *self, zmq_msg_t *message)
 
     if (st != P2P_OK)
         return st;
-    if (self->misses_inviter)
+    if (self->config->misses_inviter && !self->log.was_heard)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "the inviter answers again");
-    self->misses_inviter = 0;
+    self->log.was_heard = 1;
     self->heard = p2pi_clock();
     switch (reply.kind) {
     case P2PI_REPLY_OFFER:
@@ -185,8 +203,8 @@ take_reply(visit *self, zmq_msg_t *message)
     case P2PI_REPLY_CARDS:
         return take_cards(self, &reply);
     case P2PI_REPLY_REFUSAL:
-        if (self->config->refusal != NULL)
-            *self->config->refusal = (p2pi_admission)reply.number;
+        take_news(self, &reply);
+        self->log.refusal = (p2pi_admission)reply.number;
         return p2p_fail(P2P_EREFUSED, "%s: %s", p2pi_refusal_reason((p2pi_admission)reply.number),
                         p2pi_refusal_remedy((p2pi_admission)reply.number));
     default:
@@ -223,8 +241,22 @@ consider(visit *self)
     self->heard += p2pi_clock() - began;
     if (st == P2P_ETIMEDOUT)
         return P2P_OK;
-    take_stance(self, st == P2P_OK ? P2PI_GUEST_AGREES : P2PI_GUEST_DECLINES);
+    if (st == P2P_OK)
+        self->knock.stance = P2PI_GUEST_AGREES;
+    self->knocked = 0;
     return st;
+}
+
+/* An answer leaves together with the edges that it refers to. */
+static void
+report(visit *self)
+{
+    const p2pi_rank_set before = self->knock.reached;
+
+    if (self->config->edges != NULL && self->was_asked)
+        p2pi_edge_test_result(self->config->edges, &self->knock.reached);
+    if (self->knocked == 0 || memcmp(&before, &self->knock.reached, sizeof before) != 0)
+        knock(self);
 }
 
 /* ---- silence */
@@ -256,14 +288,12 @@ check_first_contact(const visit *self, double now)
 
     if (p2pi_tunnel_trouble(self->tunnel, trouble, sizeof trouble))
         return p2p_fail(P2P_EIO, "%s", trouble);
-    if (self->config->was_heard != NULL && now - self->began > self->config->seconds && !self->is_connected)
-        return p2p_fail(P2P_ETIMEDOUT, "no inviter answers at %s", self->address);
-    if ((self->config->was_heard != NULL && !self->is_connected) || now - self->began < FIRST_REPLY ||
-        (self->is_connected && now - self->began < PATIENCE))
+    if (now - self->began < (self->is_connected ? PATIENCE : FIRST_REPLY))
         return P2P_OK;
     if (self->failing_since > 0)
         return p2p_fail(P2P_EREFUSED,
-                        "the ticket does not belong to the program at %s: ask the inviter for a new one",
+                        "the ticket does not belong to the program at %s, or the link fails: repeat the command, or "
+                        "ask for a new ticket",
                         self->address);
     if (p2pi_endpoint_is_relay(self->address))
         return p2p_fail(P2P_ETIMEDOUT,
@@ -283,19 +313,14 @@ check_inviter(visit *self)
 
     if (self->config->nodes > 0)
         return check_rank_0(self, now);
-    if (self->is_unwelcome)
-        return p2p_fail(P2P_EREFUSED, "the ticket has been used or is void: the swarm at %s runs already",
-                        self->address);
-    if (self->heard == 0)
+    if (self->log.found_node || (self->config->edges != NULL && p2pi_edge_test_found_node(self->config->edges)))
+        self->is_over = 1;
+    else if (self->heard > 0)
+        self->is_over = now - self->heard > P2PI_MEETING_SILENCE;
+    else if (self->config->seconds > 0)
+        self->is_over = now - self->began > self->config->seconds + (self->is_connected ? FIRST_REPLY : 0);
+    else
         return check_first_contact(self, now);
-    if (now - self->heard > PATIENCE)
-        return p2p_fail(P2P_ETIMEDOUT, "the inviter at %s has not answered for %d seconds: ask for a new ticket",
-                        self->address, PATIENCE);
-    if (now - self->heard > P2PI_MEETING_SILENCE && !self->misses_inviter) {
-        self->misses_inviter = 1;
-        p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "the inviter at %s does not answer: waiting %d seconds",
-                         self->address, PATIENCE);
-    }
     return P2P_OK;
 }
 
@@ -331,12 +356,17 @@ await_cards(visit *self)
         await_news(self);
         if ((st = receive(self)) != P2P_OK || self->cards != NULL)
             break;
-    } while ((st = check_inviter(self)) == P2P_OK && (st = p2pi_meeting_wait(self->meeting)) == P2P_OK &&
-             (st = consider(self)) == P2P_OK);
-    if (st == P2P_OK)
+        if ((st = check_inviter(self)) == P2P_OK && (st = p2pi_meeting_wait(self->meeting)) == P2P_OK &&
+            (st = consider(self)) == P2P_OK)
+            report(self);
+    } while (st == P2P_OK && !self->is_over);
+    self->knock.trouble = st == P2P_OK ? P2PI_TROUBLE_NONE : p2pi_trouble_of(st);
+    if (self->log.refusal != P2PI_ADMITTED)
+        self->knock.trouble = P2PI_TROUBLE_STOPPED;
+    if ((self->log.has_cards = st == P2P_OK && self->cards != NULL))
         say_farewell(self, P2PI_GUEST_HAS_CARDS);
-    else if (self->heard > 0)
-        say_farewell(self, self->knock.stance == P2PI_GUEST_DECLINES ? P2PI_GUEST_DECLINES : P2PI_GUEST_LEAVES);
+    else if (st != P2P_OK && self->heard > 0)
+        say_farewell(self, P2PI_GUEST_LEAVES);
     return st;
 }
 
@@ -354,8 +384,9 @@ p2pi_visit_run(const p2pi_visit *c, p2p_card **cards)
     if ((st = connect_to_door(&self)) == P2P_OK)
         st = await_cards(&self);
     disconnect(&self);
-    if (c->was_heard != NULL)
-        *c->was_heard = self.heard > 0;
+    if (c->log != NULL)
+        *c->log = self.log;
+    p2p_identity_clear(&self.one_time);
     sodium_memzero(&self.knock, sizeof self.knock);
     free(self.offer);
     *cards = st == P2P_OK ? self.cards : NULL;

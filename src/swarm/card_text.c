@@ -87,6 +87,13 @@ p2pi_card_make(p2p_card *out, const char *name, const char *endpoint, const p2p_
     return (st = p2p_identity_signing_key(identity, out->signing_key)) == P2P_OK ? check(out) : st;
 }
 
+int
+p2pi_card_is_same_site(const p2p_card *a, const p2p_card *b)
+{
+    return strcmp(a->public_key, b->public_key) == 0 && strcmp(a->signing_key, b->signing_key) == 0 &&
+           strcmp(a->endpoint, b->endpoint) == 0;
+}
+
 void
 p2pi_card_format(const p2p_card *card, char text[P2PI_CARD_TEXT])
 {

@@ -16,4 +16,8 @@
 int p2pi_pair_secret(uint8_t *secret, size_t size, const p2p_identity *own, const char *other, const void *subject,
                      size_t len);
 
+/** The token with which two nodes of a swarm meet at a relay. One of them is the client. Returns 0 as above. */
+int p2pi_edge_token(uint8_t token[32], const p2p_identity *own, const char *other, const char *swarm_name,
+                    int is_client);
+
 #endif

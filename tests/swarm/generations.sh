@@ -69,7 +69,7 @@ check "a mistake gives one line, and keeps the key" mistakes
 
 other_description() {
     sed -i 's/^seed: .*/seed: 9/' 1/mine-model/swarm.yaml && start 0 0 p2popt invite --into mine-model --yes &&
-        refuses 1 "different descriptions" join --into 1/mine-model && kill $pid0 && exits 0 1 && is_optimum 5
+        refuses 1 "different descriptions" join --into 1/mine-model && kill -INT $pid0 && exits 0 1 && is_optimum 5
 }
 check "a member with another description is refused" other_description
 

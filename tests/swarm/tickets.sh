@@ -15,12 +15,13 @@ join() {
     shift 2
     start "$rank" "$rank" $via p2popt join "$line" mine.csv --yes "$@"
 }
-# refused STATUS TEXT TICKET [ARGUMENT]...: the last line has the text, and no folder remains.
+# refused STATUS TEXT TICKET [ARGUMENT]...: the last line has the text, and the folder has no swarm.
 refused() {
     expected=$1 text=$2
     shift 2
     timeout 60 p2popt join "$@" --yes --output stranger 2>refusal
-    is $? "$expected" "status" && tail -n 1 refusal >last && said last "$text" && [ ! -e stranger ]
+    is $? "$expected" "status" && tail -n 1 refusal >last && said last "$text" && [ ! -e stranger/swarm.yaml ] &&
+        rm -rf stranger
 }
 code_in() { sed -n "s/.*$2 code \([a-z2-7-]\{19,\}\).*/\1/p" "$1.log" | tail -n 1; }
 has_pooled_fit() {
@@ -39,11 +40,11 @@ example() { p2popt "$1" --help | sed -n '/^Usage:/q; s/^    \$ //p' | sed -n "$2
 
 # A notice about one guest repeats the open question about another, so the inviter has spare answers.
 dialogue() {
-    scene dialogue && talk 0 0 'n\ny\ny\ny\ny\ny\ny\n' "$(example invite 1) $here >../tickets" &&
+    scene dialogue && talk 0 0 'n\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\n' "$(example invite 1) $here >../tickets" &&
         refused 1 "the inviter has not approved this guest" "$(ticket 1)" 1/mine.csv || return 1
     ticket 2 >2/ticket.txt && talk no 2 'n\n' "p2popt join - mine.csv <ticket.txt" && exits no 1 &&
-        said no.log "problem: logistic" "no data have left it" && [ ! -e 2/mine-model ] || return 1
-    talk 1 1 'what\nyes\n' "TICKET=$(ticket 3); $(example join 1)"
+        said no.log "problem: logistic" "no data have left it" && [ ! -e 2/mine-model/swarm.yaml ] || return 1
+    talk 1 1 'what\nyes\ny\ny\ny\ny\n' "TICKET=$(ticket 3); $(example join 1)"
     ticket 4 >2/ticket.txt && start 2 2 sh -c "$(example join 2)" && has_pooled_fit &&
         said 0.log "Approve bonn? Its operator must see the pair code $(code_in 2 pair)." "is refused" \
             "has not accepted the settings" && said 0/mine-model/model.json '"bonn"'
@@ -96,8 +97,8 @@ wrong_table() {
 check "a table without the label fails before the swarm starts" wrong_table
 
 vanishing() {
-    kill $pid1 && exits 1 1 && logs 0 "node 1 .* has left" && [ ! -e 1/mine-model ] && join 1 4 --name lost &&
-        logs 0 "(lost) has agreed" && kill -9 $pid1 && logs 0 "(lost) does not answer"
+    kill $pid1 && exits 1 1 && logs 0 "node 1 .* has left" && rm -r 1/mine-model && join 1 4 --name lost &&
+        logs 0 "(lost) has agreed" && kill -9 $pid1 && logs 0 "(lost) does not answer" && rm -r 1/mine-model
 }
 check "a guest that leaves or vanishes frees its place" vanishing
 
@@ -119,12 +120,12 @@ kill $pidflood 2>/dev/null
 
 expiry() {
     scene expiry && invite --nodes 3 $here --expires 1 && logs 0 "the ticket for node 1 has expired" &&
-        refused 1 "expired" "$(ticket 1)" 1/mine.csv && ticket 3 && kill $pid0 && exits 0 1 && [ ! -e 0/mine-model ]
+        refused 1 "expired" "$(ticket 1)" 1/mine.csv && ticket 3 && kill -INT $pid0 && exits 0 1 && [ ! -e 0/mine-model ]
 }
 check "an expired ticket is refused and replaced" expiry
 
 farewell() {
-    scene farewell && invite --nodes 3 $here && join 1 1 && logs 0 "has agreed" && kill $pid0 && exits 0 1 && exits 1 1 &&
+    scene farewell && invite --nodes 3 $here && join 1 1 && logs 0 "has agreed" && kill -INT $pid0 && exits 0 1 && exits 1 1 &&
         said 1.log "the meeting has ended without a swarm"
 }
 check "a guest learns that the inviter has stopped" farewell
@@ -145,10 +146,10 @@ check "a graph travels inline, and a crashed site restarts with the printed comm
 consent() {
     scene consent && ! p2popt invite --nodes 2 0/mine.csv --label outcome $here --yes >tickets 2>err && [ ! -s tickets ] &&
         said err "--allow-unmasked agrees to this, but --yes does not" || return 1
-    talk 0 0 'y\ny\ny\ny\n' "p2popt invite --nodes 2 mine.csv --label outcome $here >../tickets"
+    talk 0 0 'y\ny\ny\ny\ny\ny\ny\ny\n' "p2popt invite --nodes 2 mine.csv --label outcome $here >../tickets"
     refused 2 "--allow-unmasked agrees" "$(ticket 1)" 1/mine.csv && said refusal "may compute rows of this site" &&
         refused 2 "rows" "$(ticket 2)" 1/mine.csv --allow-unmasked --limits rows=100 || return 1
-    talk 1 1 'y\n' "p2popt join $(ticket 3) mine.csv" && exits 0 0 && exits 1 0 &&
+    talk 1 1 'y\ny\ny\n' "p2popt join $(ticket 3) mine.csv" && exits 0 0 && exits 1 0 &&
         said 1.log "although other sites see sums of this site alone" "--output mine-model --allow-unmasked"
 }
 check "a yes on the terminal is the consent to a run without masks, and --yes is not" consent
@@ -162,7 +163,7 @@ os.set_inheritable(keyboard, True)
 os.dup2(terminal, 0)
 os.dup2(os.open("../tickets", os.O_WRONLY), 1)
 os.execvp("p2popt", sys.argv[1:])' p2popt invite --nodes 3 mine.csv --label outcome $here || return 1
-    join 1 1 && logs 0 "Approve" && kill $pid0 && exits 0 1 && exits 1 1 && ! grep "The settings" 1.log
+    join 1 1 && logs 0 "Approve" && kill -INT $pid0 && exits 0 1 && exits 1 1 && ! grep "The settings" 1.log
 }
 check "a y that was typed before a question approves nobody" typed_ahead
 
@@ -197,11 +198,13 @@ late_start() {
 check "after a dry run, the printed command starts the site" late_start
 
 hidden_guests() {
-    scene hidden && invite --nodes 3 $here --allow-unmasked && join 1 1 --host nat --allow-unmasked &&
-        logs 0 "has agreed" && join 2 2 --host nat --allow-unmasked && has_pooled_fit &&
-        said 1.log "the inviter has changed the settings" "topology: star"
+    scene hidden && invite --nodes 3 $here && join 1 1 --host nat && join 2 2 --host nat &&
+        first=$(ticket 1) && second=$(ticket 2) && logs 0 "star needs no such edge, but has no masks" && logs 2 "cannot reach each other" &&
+        kill $pid0 && exits 0 1 && kill $pid1 $pid2 && exits 1 1 && exits 2 1 && invite --nodes 3 $here --topology star --allow-unmasked &&
+        start 1 1 p2popt join "$first" mine.csv --yes --host nat --allow-unmasked &&
+        start 2 2 p2popt join "$second" mine.csv --yes --host nat --allow-unmasked && has_pooled_fit
 }
-check "the method is chosen for the endpoints of all sites" hidden_guests
+check "only the operators give up the masks, and the tickets stay valid" hidden_guests
 
 no_relay() {
     scene other && port=$(free_port) && start web . python3 -c '

@@ -46,6 +46,18 @@ verify(const char *temporary, const p2p_identity *identity, const char *path)
     return P2P_OK;
 }
 
+/* A key must outlast a reboot. */
+static void
+sync_file(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    if (fd >= 0) {
+        fsync(fd);
+        close(fd);
+    }
+}
+
 /* Write both files under temporary names, then rename; the secret first, so that a public file has its secret. */
 static p2p_status
 save(zcert_t *certificate, const p2p_identity *identity, const char *path, const char *secret)
@@ -59,6 +71,8 @@ save(zcert_t *certificate, const p2p_identity *identity, const char *path, const
         st = p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
     else
         st = verify(temporary_secret, identity, secret);
+    sync_file(temporary_secret);
+    sync_file(temporary);
     if (st == P2P_OK && (rename(temporary_secret, secret) != 0 || rename(temporary, path) != 0))
         st = p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
     if (st != P2P_OK) {

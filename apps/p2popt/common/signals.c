@@ -38,8 +38,7 @@ handle_stop_signals(signals_handler *handler, int flags)
 static void
 note_stop(int number)
 {
-    (void)number;
-    is_stopped = 1;
+    is_stopped = number;
 }
 
 void

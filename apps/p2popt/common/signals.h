@@ -16,7 +16,7 @@ void signals_prepare(void);
 void signals_watch(void);
 /** As signals_watch, but a signal that is repeated ends the process. */
 void signals_watch_once(void);
-/** Returns 1 if a stop signal has arrived while it was watched. */
+/** Returns the stop signal that has arrived while it was watched, or 0. */
 int signals_stopped(void);
 
 /** Call a handler for each stop signal. Reads and writes continue after it, but poll returns. */

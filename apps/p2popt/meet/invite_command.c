@@ -62,20 +62,14 @@ print_ticket(void *user, size_t rank, const char *ticket)
 static p2p_status
 approve(void *user, const p2p_card *guest, const char *code, int again)
 {
-    (void)user;
+    const invite_request *p = user;
+
+    if (!site_is_expected(&p->site.expected, guest->public_key))
+        return P2P_EREFUSED;
+    if (p->site.yes)
+        return P2P_OK;
     return dialogue_ask(again, "Approve %s? Its operator must see the pair code %s.",
                         guest->name[0] != '\0' ? guest->name : guest->endpoint, code);
-}
-
-/* Without a relay, two sites behind NAT cannot be neighbours. */
-static int
-needs_star(const p2p_swarm *swarm)
-{
-    size_t hidden = 0;
-
-    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
-        hidden += p2p_swarm_endpoint(swarm, rank) != NULL && strcmp(p2p_swarm_endpoint(swarm, rank), "nat") == 0;
-    return hidden > 1 && !swarm_arguments_given("topology");
 }
 
 /* A program without a table has its own defaults, so auto chooses nothing for it. */
@@ -83,16 +77,13 @@ static p2p_status
 choose(void *user, p2p_swarm *swarm)
 {
     invite_request *p = user;
-    p2p_status st = P2P_OK;
+    p2p_status st;
 
     dialogue_interrupt();
-    if ((p->choice.keeps = needs_star(swarm) ? "topology" : NULL) != NULL) {
-        terminal_line(stderr, "p2popt invite: several sites accept no connections, so the topology is star");
-        st = p2p_swarm_set(swarm, "topology", "star");
-    }
-    if (st != P2P_OK || (!p->has_table && p->choice.method == NULL) ||
-        (p->site.into != NULL && !command_is_given(OPTION_METHOD)))
-        return st;
+    /* The meeting sets the topology if two guests cannot reach each other. */
+    p->choice.keeps = p2p_swarm_is_given(swarm, "topology") && p->site.into == NULL ? "topology" : NULL;
+    if ((!p->has_table && p->choice.method == NULL) || (p->site.into != NULL && !command_is_given(OPTION_METHOD)))
+        return P2P_OK;
     st = method_choice_apply(&p->choice, swarm, p2p_swarm_size(swarm), NULL);
     if (st == P2P_OK && strcmp(p->announced, p->choice.rules.reason) != 0)
         method_choice_print(&p->cmd, &p->choice);
@@ -157,7 +148,7 @@ read_arguments(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
     int opt;
 
     p->keys = json_object();
-    site_meeting_init(&p->site, &p->cmd);
+    site_meeting_init(&p->site, &p->cmd, argc, argv);
     p->site.meeting.lifetime = DAY;
     while ((opt = command_next_option(&p->cmd, argc, argv)) != -1)
         if (!site_meeting_take(&p->site, opt, argc, argv))
@@ -217,6 +208,9 @@ begin_generation(invite_request *p, p2p_swarm **settings, int operands)
     if (!command_is_given(OPTION_METHOD) && (p->choice.step != NULL || p->choice.links_given))
         exit(command_usage_error(&p->cmd, "--into keeps the method: --lr and --links need --method"));
     site_generation_begin(&p->site);
+    p->has_table = p->site.resumes;
+    if (p->site.resumes)
+        return;
     members = p2p_swarm_size(p->site.previous);
     if ((p->nodes = p->nodes > 0 ? p->nodes : members + 1) <= members)
         exit(command_usage_error(&p->cmd, "--nodes %zu: expected more than the %zu members", p->nodes, members));
@@ -235,14 +229,16 @@ meet(invite_request *p, const p2p_swarm *settings)
 {
     const size_t members = p->site.into != NULL ? p2p_swarm_size(p->site.previous) : 1;
     p2p_meeting *meeting = &p->site.meeting;
-    p2p_swarm *swarm;
+    p2p_swarm *swarm = NULL;
 
     if (p->site.into == NULL) {
         site_meeting_begin(&p->site, p->has_table ? p->table.output : "site", 0);
         short_form_print(&p->cmd, &p->table);
     }
+    if (p->site.resumes)
+        return site_meeting_end(&p->site, &swarm, P2P_OK);
     meeting->on_ticket = print_ticket;
-    meeting->approve = p->site.yes ? NULL : approve;
+    meeting->approve = approve;
     meeting->choose = choose;
     return site_meeting_end(&p->site, &swarm, p2p_swarm_invite(&swarm, settings, p->nodes - members, meeting));
 }
@@ -269,7 +265,7 @@ run(int argc, char **argv)
         return status;
     if (!p.has_table)
         return site_meeting_print_use(&p.site);
-    return p.site.into != NULL ? site_generation_run(&p.site) : site_meeting_run_node(&p.site);
+    return site_generation_run(&p.site);
 }
 
 const command invite_command = {

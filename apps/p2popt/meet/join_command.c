@@ -18,7 +18,7 @@ static const command_option options[] = {
     { "follow", OPTION_FOLLOW, NULL, "while the node runs, agree to further sites without a question" },
     PLUGIN_OPTION,
     MEETING_OPTIONS("stay a member of the swarm in this folder when node 0 invites a further site",
-                    "agree to the settings without a question, but not to a run without masks",
+                    "agree to the settings and the members, but not to a run without masks",
                     "print one JSON object at the end, and nothing else, on standard output"),
     OPTION_GROUP(GROUP_NETWORK),
     { "relay", OPTION_RELAY, "HOST:PORT", "with --into: the relay that the inviter has given [that of the swarm]" },
@@ -53,7 +53,7 @@ join_with_ticket(site_meeting *site, int argc, char **argv)
 {
     static short_form table;
     char ticket[TICKET_SIZE] = "";
-    p2p_swarm *swarm;
+    p2p_swarm *swarm = NULL;
     int from_stdin, status;
 
     if (site->meeting.relay != NULL)
@@ -64,6 +64,7 @@ join_with_ticket(site_meeting *site, int argc, char **argv)
         read_ticket(ticket);
     else
         take_ticket(ticket, argv[optind]);
+    site_meeting_identify(site, ticket);
     if (++optind < argc) {
         short_form_name_table(&join_command, &table, argv[optind++]);
         site->meeting.data = table.path.s;
@@ -72,7 +73,7 @@ join_with_ticket(site_meeting *site, int argc, char **argv)
     if (site->meeting.data == NULL)
         site_meeting_expect_no_node(site);
     site_meeting_begin(site, site->meeting.data != NULL ? table.output : "site", from_stdin);
-    status = site_meeting_end(site, &swarm, p2p_swarm_join(&swarm, ticket, &site->meeting));
+    status = site_meeting_end(site, &swarm, site->resumes ? P2P_OK : p2p_swarm_join(&swarm, ticket, &site->meeting));
     sodium_memzero(ticket, sizeof ticket);
     return status;
 }
@@ -80,7 +81,7 @@ join_with_ticket(site_meeting *site, int argc, char **argv)
 static int
 stay_member(site_meeting *site, int argc)
 {
-    p2p_swarm *swarm;
+    p2p_swarm *swarm = NULL;
 
     if (optind < argc)
         return command_usage_error(
@@ -88,7 +89,8 @@ stay_member(site_meeting *site, int argc)
             "--into: expected no ticket and no file, because the folder has the key and names the table");
     site_generation_begin(site);
     site->meeting.agree = site_generation_agree;
-    return site_meeting_end(site, &swarm, p2p_swarm_follow(&swarm, &site->meeting));
+    site->meeting.confirm = site_generation_confirm;
+    return site_meeting_end(site, &swarm, site->resumes ? P2P_OK : p2p_swarm_follow(&swarm, &site->meeting));
 }
 
 static int
@@ -103,7 +105,7 @@ run(int argc, char **argv)
     static site_meeting site;
     int opt, follows = 0, status;
 
-    site_meeting_init(&site, &join_command);
+    site_meeting_init(&site, &join_command, argc, argv);
     while ((opt = command_next_option(&join_command, argc, argv)) != -1)
         if (opt == OPTION_FOLLOW)
             follows = 1;
@@ -122,7 +124,7 @@ run(int argc, char **argv)
         return site_meeting_print_use(&site);
     if (follows)
         return site_follower_run(&site);
-    return site.into != NULL ? site_generation_run(&site) : site_meeting_run_node(&site);
+    return site_generation_run(&site);
 }
 
 const command join_command = {

@@ -18,5 +18,7 @@ typedef struct {
 
 /** The question `agree` of p2p_meeting. It also fails if the table of the site does not fit the offer. */
 p2p_status offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again);
+/** The question `confirm` of p2p_meeting. It shows the settings again. */
+p2p_status offer_review_confirm(offer_review *self, const p2p_swarm *swarm, size_t rank, int again);
 
 #endif

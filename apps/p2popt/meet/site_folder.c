@@ -2,13 +2,17 @@
 
 #include "common/output_file.h"
 #include "os_file.h"
+#include "run/folder_lock.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define RECORD "site.json"
 
 enum { SITE_LOCK = 1 << 30 }; /* the byte after those that folder_lock.c locks */
 
@@ -22,6 +26,9 @@ site_folder_name(site_folder *self, const char *path)
     snprintf(self->certificate, sizeof self->certificate, "%s/site.cert", path);
     snprintf(self->model, sizeof self->model, "%s/model.json", path);
     snprintf(self->control, sizeof self->control, "%s/control", path);
+    snprintf(self->record, sizeof self->record, "%s/" RECORD, path);
+    snprintf(self->journal, sizeof self->journal, "%s/meeting", path);
+    snprintf(self->new_certificate, sizeof self->new_certificate, "%s/meeting.cert", path);
     return P2P_OK;
 }
 
@@ -34,18 +41,27 @@ has_file(const site_folder *self, const char *name)
     return access(path, F_OK) == 0;
 }
 
+p2p_status
+site_folder_check_unused(const site_folder *self)
+{
+    static const char *const files[] = { "swarm.yaml", "site.cert", "model.json" };
+
+    if (command_is_forced() || (access(self->journal, F_OK) == 0 && access(self->new_certificate, F_OK) == 0))
+        return P2P_OK;
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        if (has_file(self, files[i]))
+            return p2p_fail(P2P_EIO, "%s/%s exists: name another folder with --output, or replace it with --force",
+                            self->path, files[i]);
+    return P2P_OK;
+}
+
 /* The descriptor stays open, because it holds the lock. */
 p2p_status
 site_folder_claim(const site_folder *self)
 {
-    static const char *const files[] = { "swarm.yaml", "site.cert", "model.json" };
     p2p_status st;
     int fd;
 
-    for (size_t i = 0; i < sizeof files / sizeof *files && !command_is_forced(); i++)
-        if (has_file(self, files[i]))
-            return p2p_fail(P2P_EIO, "%s/%s exists: name another folder with --output, or replace it with --force",
-                            self->path, files[i]);
     if ((st = output_folder(self->path)) != P2P_OK)
         return st;
     if ((fd = open(self->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) >= 0 && p2pi_os_lock_range(fd, SITE_LOCK, 1))
@@ -53,23 +69,72 @@ site_folder_claim(const site_folder *self)
     return P2P_OK;
 }
 
-/* ---- later generations */
+/* ---- restarts and later generations */
 
-#define RECORD "site.json"
+/* A new model replaces the file of an earlier run, so it has another stamp. */
+static p2p_text
+stamp_of(const char *path)
+{
+    p2p_text stamp = { "" };
+    struct stat file;
+
+    if (stat(path, &file) == 0)
+        snprintf(stamp.s, sizeof stamp.s, "%llu %lld", (unsigned long long)file.st_ino, (long long)file.st_mtime);
+    return stamp;
+}
 
 /* A name that is no UTF-8 becomes null. The next command must then run in the same directory. */
 p2p_status
-site_folder_record(const site_folder *self, json_t *options)
+site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run, json_t *options)
 {
-    char directory[4096], path[sizeof self->description];
-    json_t *record = json_pack("{s:o?, s:o?, s:o}", "directory", json_string(getcwd(directory, sizeof directory)),
-                               "folder", json_string(self->path), "options", options);
-    int failed;
+    char directory[4096];
+    json_t *record = json_pack("{s:o?, s:o?, s:o, s:s, s:s, s:s, s:b}", "directory",
+                               json_string(getcwd(directory, sizeof directory)), "folder", json_string(self->path),
+                               "options", options, "command", run->command, "code", p2p_swarm_code(swarm).s,
+                               "earlier_model", stamp_of(self->model).s, "allow_unmasked", run->allow_unmasked);
+    char *text = json_dumps(record, JSON_INDENT(2));
+    const p2p_status st = text != NULL ? output_write(self->record, text, strlen(text))
+                                       : p2p_fail(P2P_ENOMEM, "%s: no memory", self->record);
 
-    snprintf(path, sizeof path, "%s/" RECORD, self->path);
-    failed = json_dump_file(record, path, JSON_INDENT(2)) != 0;
+    free(text);
     json_decref(record);
-    return failed ? p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno)) : P2P_OK;
+    return st;
+}
+
+static int
+has_result(const site_folder *self, const char *earlier)
+{
+    p2p_model *model;
+    p2p_end end;
+
+    if (strcmp(stamp_of(self->model).s, earlier) == 0 || p2p_model_read(&model, self->model) != P2P_OK)
+        return 0;
+    end = p2p_model_describe(model)->end;
+    p2p_model_destroy(&model);
+    return end != P2P_END_FAILED && end != P2P_END_LEFT;
+}
+
+int
+site_folder_is_interrupted(const site_folder *self, site_run *run)
+{
+    json_t *record = json_load_file(self->record, 0, NULL);
+    const char *hash, *code, *earlier;
+    p2p_swarm *swarm = NULL;
+    int allow_unmasked;
+    const int is_interrupted = json_unpack(record, "{s:s, s:s, s:s, s:b}", "command", &hash, "code", &code,
+                                           "earlier_model", &earlier, "allow_unmasked", &allow_unmasked) == 0 &&
+                               strcmp(hash, run->command) == 0 &&
+                               p2p_swarm_read(&swarm, self->description) == P2P_OK &&
+                               strcmp(code, p2p_swarm_code(swarm).s) == 0 && *p2p_swarm_get(swarm, "data") != '\0' &&
+                               !has_result(self, earlier) && !folder_is_locked(self->path);
+
+    if (is_interrupted) {
+        run->allow_unmasked = allow_unmasked;
+        run->earlier_sites = strtoul(p2p_swarm_get(swarm, "previous"), NULL, 10);
+    }
+    p2p_swarm_destroy(&swarm);
+    json_decref(record);
+    return is_interrupted;
 }
 
 p2p_status

@@ -8,17 +8,29 @@
 
 typedef struct {
     const char *path;
-    char description[4096], certificate[4096], model[4096], control[4096];
+    char description[4096], certificate[4096], model[4096], control[4096], record[4096];
+    char journal[4096], new_certificate[4096]; /* of a meeting that has not ended */
 } site_folder;
 
 /** Name the files. P2P_EINVAL: the path is too long. */
 p2p_status site_folder_name(site_folder *self, const char *path);
 
-/** Make the folder, and lock it until the process ends. P2P_EIO, also for an earlier swarm or result without --force. */
+/** P2P_EIO if the folder has an earlier swarm or result, unless --force is given or a meeting continues. */
+p2p_status site_folder_check_unused(const site_folder *self);
+/** Make the folder, and lock it until the process ends. P2P_EIO. */
 p2p_status site_folder_claim(const site_folder *self);
 
-/** Record the working directory and the options of the node for later generations. It takes `options`. P2P_EIO. */
-p2p_status site_folder_record(const site_folder *self, json_t *options);
+/** The run that a command has started. */
+typedef struct {
+    char command[33];     /* a hash of its words */
+    int allow_unmasked;   /* the consent of the operator */
+    size_t earlier_sites; /* of the previous generation, or 0 */
+} site_run;
+
+/** Record the run, the working directory and the options of the node. It takes `options`. P2P_EIO. */
+p2p_status site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run, json_t *options);
+/** Returns 1 and completes *run if run->command has started a run here that has not ended, and that has no node now. */
+int site_folder_is_interrupted(const site_folder *self, site_run *run);
 /** Keep the description of an earlier generation as swarm-NODES.yaml. P2P_EIO. */
 p2p_status site_folder_archive(const site_folder *self, const p2p_swarm *earlier);
 

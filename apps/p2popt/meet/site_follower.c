@@ -27,25 +27,19 @@ forward(int number)
 }
 
 static int
-run_first(void *site)
-{
-    return site_meeting_run_node(site);
-}
-
-static int
-run_continued(void *site)
+run_node(void *site)
 {
     return site_generation_run(site);
 }
 
 /* The meeting has ended its threads, so the child may go on without exec. */
 static p2p_status
-start_node(site_meeting *site, int is_continued)
+start_node(site_meeting *site)
 {
     p2p_status st;
 
     signals_release();
-    if ((st = child_fork(&node, is_continued ? run_continued : run_first, site)) != P2P_OK)
+    if ((st = child_fork(&node, run_node, site)) != P2P_OK)
         return st;
     signals_catch(forward);
     if (site->meeting.listen_fd > 0)
@@ -74,14 +68,9 @@ on_wait(void *user)
 
 /* A no would end the meeting of all sites. The follower only leaves, so that a person can answer. */
 static p2p_status
-agree(void *user, p2p_swarm *next, size_t rank, int again)
+leave_unless_agreed(const site_meeting *site, p2p_status st)
 {
-    site_meeting *site = user;
-    const char *change = site_generation_change(site->previous, next);
-    const p2p_status st = change != NULL ? p2p_fail(P2P_EREFUSED, "the inviter changes the key %s", change)
-                                         : site_generation_agree(site, next, rank, again);
-
-    if ((has_agreed = st == P2P_OK))
+    if (st == P2P_OK)
         return P2P_OK;
     terminal_line(stderr,
                   "p2popt join: warning: --follow does not agree to the new generation: %s. To decide, run: "
@@ -89,6 +78,25 @@ agree(void *user, p2p_swarm *next, size_t rank, int again)
                   p2p_last_error(), site->folder.path);
     needs_person = 1;
     return P2P_ETIMEDOUT;
+}
+
+static p2p_status
+agree(void *user, p2p_swarm *next, size_t rank, int again)
+{
+    const site_meeting *site = user;
+    const char *change = site_generation_change(site->previous, next);
+
+    return leave_unless_agreed(site, change != NULL ? p2p_fail(P2P_EREFUSED, "the inviter changes the key %s", change)
+                                                    : site_generation_agree(user, next, rank, again));
+}
+
+static p2p_status
+confirm(void *user, p2p_swarm *next, size_t rank, int again)
+{
+    const p2p_status st = site_generation_confirm(user, next, rank, again);
+
+    has_agreed = st == P2P_OK;
+    return leave_unless_agreed(user, st);
 }
 
 /* Each new site of a robust swarm could be an attacker more than it tolerates. */
@@ -105,6 +113,7 @@ may_follow(site_meeting *site)
     site->meeting.is_running = is_running;
     site->meeting.on_wait = on_wait;
     site->meeting.agree = agree;
+    site->meeting.confirm = confirm;
     site->review.asks = site->review.has_terminal = site->review.was_allowed = 0;
     return p2p_swarm_tolerated(site->previous) == 0;
 }
@@ -132,13 +141,13 @@ int
 site_follower_run(site_meeting *site)
 {
     p2p_swarm *next;
-    p2p_status st = start_node(site, site->into != NULL);
+    p2p_status st = start_node(site);
     int status;
 
     while (st == P2P_OK && (next = await_generation(site)) != NULL) {
         if ((status = site_meeting_end(site, &next, P2P_OK)) != EXIT_OK)
             return status;
-        st = start_node(site, 1);
+        st = start_node(site);
     }
     p2p_identity_clear(&site->identity);
     child_wait(&node);

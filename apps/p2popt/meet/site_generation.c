@@ -53,9 +53,9 @@ site_generation_read(site_meeting *site)
 static void
 check_options(const site_meeting *site)
 {
-    const char *const names[] = { "output", "name", "host", "dry-run" };
+    const char *const names[] = { "output", "name", "host", "certificate", "dry-run" };
     const int given[] = { site->output != NULL, site->meeting.name != NULL, site->meeting.host != NULL,
-                          site->node.site.dry_run };
+                          site->key != NULL, site->node.site.dry_run };
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (given[i])
@@ -75,6 +75,8 @@ site_generation_begin(site_meeting *site)
         exit(command_failure(site->cmd, st));
     site_meeting_inherit(site, options);
     site_meeting_open(site, 0);
+    if ((st = site_check_node(&site->node, is_running(site))) != P2P_OK)
+        exit(command_failure(site->cmd, st));
 }
 
 /* ---- the dialogue */
@@ -102,14 +104,21 @@ site_generation_agree(void *user, p2p_swarm *next, size_t rank, int again)
 
     if (!again)
         dialogue_interrupt();
-    for (size_t i = p2p_swarm_size(previous); i < p2p_swarm_size(next) && !again; i++)
-        terminal_line(stderr, "p2popt %s: new site: %s at %s, with the key %s", site->cmd->name,
-                      p2p_swarm_label(next, i).s, p2p_swarm_endpoint(next, i), p2p_swarm_public_key(next, i));
     for (const p2p_option *o = p2p_swarm_options(); o->key != NULL && !again; o++)
         if (differs(previous, next, o->key))
             terminal_line(stderr, "p2popt %s: warning: the inviter changes %s from \"%s\" to \"%s\"", site->cmd->name,
                           o->key, p2p_swarm_get(previous, o->key), p2p_swarm_get(next, o->key));
     return offer_review_ask(&site->review, next, rank, again);
+}
+
+p2p_status
+site_generation_confirm(void *user, p2p_swarm *next, size_t rank, int again)
+{
+    const site_meeting *site = user;
+
+    for (size_t i = p2p_swarm_size(site->previous); i < p2p_swarm_size(next) && !again; i++)
+        terminal_line(stderr, "p2popt %s: new site: %s", site->cmd->name, p2p_swarm_label(next, i).s);
+    return site_meeting_confirm(user, next, rank, again);
 }
 
 /* ---- the new run */
@@ -133,11 +142,13 @@ site_generation_run(site_meeting *site)
 {
     static char checkpoints[sizeof site->folder.description];
 
+    if (site->run.earlier_sites == 0)
+        return site_meeting_run_node(site);
     if (site->node.saving.start == NULL && has_model(site))
         site->node.saving.start = site->folder.model;
     if (site->node.saving.folder != NULL) {
         snprintf(checkpoints, sizeof checkpoints, "%s/after-%zu-sites", site->node.saving.folder,
-                 p2p_swarm_size(site->previous));
+                 site->run.earlier_sites);
         site->node.saving.folder = checkpoints;
     }
     return site_meeting_run_node(site);

@@ -13,12 +13,13 @@ void site_generation_begin(site_meeting *site);
 /** Read the key and the description of the folder into site->meeting. It fails if one of them cannot be read. */
 p2p_status site_generation_read(site_meeting *site);
 
-/** The question `agree` of an old member. It also shows the new sites and the changed settings. */
+/** The questions of an old member. They also show the changed settings and the new sites. */
 p2p_status site_generation_agree(void *site, p2p_swarm *next, size_t rank, int again);
+p2p_status site_generation_confirm(void *site, p2p_swarm *next, size_t rank, int again);
 /** Returns a key that differs, or NULL. The key previous does not count. */
 const char *site_generation_change(const p2p_swarm *previous, const p2p_swarm *next);
 
-/** As site_meeting_run_node, but the node starts from the last model. */
+/** As site_meeting_run_node, but the node of a later generation starts from the last model. */
 int site_generation_run(site_meeting *site);
 
 #endif

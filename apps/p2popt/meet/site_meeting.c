@@ -11,16 +11,31 @@
 #include "operate/control_socket.h"
 #include "operate/node_command.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 /* ---- options */
 
 void
-site_meeting_init(site_meeting *self, const command *cmd)
+site_meeting_identify(site_meeting *self, const char *word)
+{
+    uint8_t hash[sizeof self->run.command / 2];
+
+    crypto_generichash(hash, sizeof hash, (const uint8_t *)word, strlen(word), (const uint8_t *)self->run.command,
+                       sizeof self->run.command);
+    sodium_bin2hex(self->run.command, sizeof self->run.command, hash, sizeof hash);
+}
+
+void
+site_meeting_init(site_meeting *self, const command *cmd, int argc, char **argv)
 {
     *self = (site_meeting){ .cmd = cmd };
     node_request_init(&self->node);
+    for (int i = 1; i < argc; i++)
+        site_meeting_identify(self, argv[i]);
 }
 
 /* A mistake in an option for the node must show before a ticket is used. */
@@ -42,6 +57,14 @@ site_meeting_take(site_meeting *self, int opt, int argc, char **argv)
         return 1;
     case OPTION_SITE_INTO:
         self->into = optarg;
+        return 1;
+    case OPTION_SITE_KEY:
+        self->key = optarg;
+        return 1;
+    case OPTION_SITE_EXPECT:
+        if (site_list_add(&self->expected, optarg) != P2P_OK)
+            exit(command_usage_error(self->cmd, "--expect: %s", p2p_last_error()));
+        self->expected.of[self->expected.count - 1].name[0] = '\0'; /* only the key counts, so names may repeat */
         return 1;
     case OPTION_NODE_WEB:
         web_page_take(&self->node.page, self->cmd, argc, argv);
@@ -92,11 +115,22 @@ site_meeting_expect_no_node(site_meeting *self)
 
 /* ---- the meeting */
 
+/* A shutdown sends SIGTERM, and a lost terminal SIGHUP. Only a person ends an invitation. */
 static p2p_status
 on_wait(void *user)
 {
-    (void)user;
+    static int has_explained;
+    const site_meeting *self = user;
+    const int invites = self->meeting.on_ticket != NULL;
+
     progress_postpone();
+    if (!has_explained && (has_explained = self->previous != NULL || access(self->folder.journal, F_OK) == 0)) {
+        dialogue_interrupt();
+        terminal_line(stderr, "p2popt %s: Ctrl-C ends %s. After a crash, the same command continues", self->cmd->name,
+                      invites ? "the invitation" : "the wait");
+    }
+    if (signals_stopped() == SIGINT && invites)
+        return p2p_fail(P2P_EREFUSED, "stopped before the swarm was complete: the tickets are void");
     return signals_stopped() ? p2p_fail(P2P_EUSER, "stopped before the swarm was complete") : P2P_OK;
 }
 
@@ -118,6 +152,35 @@ agree(void *user, p2p_swarm *offer, size_t rank, int again)
     return offer_review_ask(&self->review, offer, rank, again);
 }
 
+p2p_status
+site_meeting_confirm(void *user, p2p_swarm *swarm, size_t rank, int again)
+{
+    site_meeting *self = user;
+    const p2p_status st = site_check_members(&self->expected, swarm, p2p_swarm_size(self->previous), rank);
+
+    if (st != P2P_OK || self->yes || !self->review.has_terminal || self->node.site.dry_run)
+        return st;
+    return offer_review_confirm(&self->review, swarm, rank, again);
+}
+
+/* The key of a meeting is not needed without its journal. */
+static void
+forget_meeting(const site_meeting *self)
+{
+    unlink(self->folder.journal);
+    certificate_remove(self->folder.new_certificate);
+}
+
+static void
+resume(site_meeting *self)
+{
+    if (!(self->resumes = site_folder_is_interrupted(&self->folder, &self->run)))
+        return;
+    self->node.site.allow_unmasked |= self->run.allow_unmasked;
+    terminal_line(stderr, "p2popt %s: the meeting of %s has ended, so this command continues its run",
+                  self->cmd->name, self->folder.path);
+}
+
 void
 site_meeting_open(site_meeting *self, int stdin_is_used)
 {
@@ -132,6 +195,7 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
         exit(command_usage_error(self->cmd, "there is no terminal for the questions: expected one, or --yes"));
     st = saving_prepare(&self->node.saving, &(p2p_node_config){ 0 });
     saving_clear(&self->node.saving);
+    resume(self);
     signals_watch_once();
     signals_ignore_broken_pipes(); /* a script may read only the first tickets */
     if (st != P2P_OK)
@@ -141,9 +205,30 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
     m->listen = self->node.listen;
     m->identity = &self->identity;
     m->agree = agree;
+    m->confirm = site_meeting_confirm;
+    m->journal = self->folder.journal;
     m->on_wait = on_wait;
     m->on_log = on_log;
     m->user = self;
+}
+
+static const char *
+name_of(const site_meeting *self)
+{
+    return self->meeting.name != NULL ? self->meeting.name : "site";
+}
+
+/* The new key has its own file, so a failed meeting cannot cost the key of an earlier swarm. */
+static p2p_status
+save_key(site_meeting *self)
+{
+    const char *path = self->folder.new_certificate;
+    p2p_status st;
+
+    if (self->key == NULL && access(self->folder.journal, F_OK) == 0 && access(path, F_OK) == 0)
+        return certificate_read(path, &self->identity);
+    st = self->key != NULL ? certificate_read(self->key, &self->identity) : certificate_new(&self->identity);
+    return st == P2P_OK ? certificate_write(path, name_of(self), &self->identity, 1) : st;
 }
 
 void
@@ -151,32 +236,41 @@ site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
 {
     p2p_status st = site_folder_name(&self->folder, self->output != NULL ? self->output : folder);
 
+    if (st != P2P_OK)
+        exit(command_failure(self->cmd, st));
     site_meeting_open(self, stdin_is_used);
-    if (st != P2P_OK || (st = site_folder_claim(&self->folder)) != P2P_OK ||
-        (st = certificate_new(&self->identity)) != P2P_OK)
+    if ((!self->resumes && (st = site_folder_check_unused(&self->folder)) != P2P_OK) ||
+        (st = site_folder_claim(&self->folder)) != P2P_OK || (st = site_check_node(&self->node, 0)) != P2P_OK ||
+        (!self->resumes && (st = save_key(self)) != P2P_OK))
         exit(command_failure(self->cmd, st));
 }
 
-/* A failed meeting writes nothing, so it cannot cost the key of an earlier swarm. */
+/* The description comes last. Until it is replaced, the same command continues the meeting. */
 static p2p_status
 write_folder(site_meeting *self, const p2p_swarm *swarm)
 {
-    const char *name = self->meeting.name != NULL ? self->meeting.name : "site";
-    p2p_status st = self->previous != NULL
-                        ? site_folder_archive(&self->folder, self->previous)
-                        : certificate_write(self->folder.certificate, name, &self->identity, command_is_forced());
+    p2p_status st;
 
-    if (st == P2P_OK && (st = p2p_swarm_write(swarm, self->folder.description)) == P2P_OK)
-        st = site_folder_record(&self->folder, lasting_options(self));
-    return st;
+    self->run.allow_unmasked = self->node.site.allow_unmasked;
+    self->run.earlier_sites = p2p_swarm_size(self->previous);
+    if ((st = site_folder_record(&self->folder, swarm, &self->run, lasting_options(self))) != P2P_OK)
+        return st;
+    st = self->previous != NULL ? site_folder_archive(&self->folder, self->previous)
+                                : certificate_write(self->folder.certificate, name_of(self), &self->identity, 1);
+    return st == P2P_OK ? p2p_swarm_write(swarm, self->folder.description) : st;
 }
 
 int
 site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status)
 {
     dialogue_interrupt();
-    if (status == P2P_OK)
+    if (status == P2P_OK && *swarm != NULL)
         status = write_folder(self, *swarm);
+    if (status == P2P_OK || access(self->folder.journal, F_OK) != 0)
+        forget_meeting(self);
+    else
+        terminal_line(stderr, "p2popt %s: the meeting is saved in %s: the same command continues it", self->cmd->name,
+                      self->folder.path);
     p2p_identity_clear(&self->identity);
     p2p_swarm_destroy(swarm);
     signals_release();

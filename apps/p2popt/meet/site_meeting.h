@@ -3,11 +3,20 @@
 #define SITE_MEETING_H
 
 #include "meet/offer_review.h"
+#include "meet/site_checks.h"
 #include "meet/site_folder.h"
 #include "operate/node_request.h"
 #include "run/failed_sites.h"
 
-enum { OPTION_SITE_NAME = 700, OPTION_SITE_HOST, OPTION_SITE_YES, OPTION_SITE_OUTPUT, OPTION_SITE_INTO };
+enum {
+    OPTION_SITE_NAME = 700,
+    OPTION_SITE_HOST,
+    OPTION_SITE_YES,
+    OPTION_SITE_OUTPUT,
+    OPTION_SITE_INTO,
+    OPTION_SITE_KEY,
+    OPTION_SITE_EXPECT
+};
 
 /* clang-format off */
 #define MEETING_OPTIONS(into, yes, json) \
@@ -15,6 +24,8 @@ enum { OPTION_SITE_NAME = 700, OPTION_SITE_HOST, OPTION_SITE_YES, OPTION_SITE_OU
     { "yes", OPTION_SITE_YES, NULL, yes }, \
     { "output", OPTION_SITE_OUTPUT, "DIR", "folder for the description, the key and the model [FILE-model, or site]" }, \
     { "into", OPTION_SITE_INTO, "DIR", into }, \
+    { "certificate", OPTION_SITE_KEY, "FILE", "key pair of this site, from p2popt keygen [a new one]" }, \
+    { "expect", OPTION_SITE_EXPECT, "KEY|FILE", "public key of another site; repeat it to name all of them" }, \
     FORCE_OPTION, \
     WEB_OPTION(OPTION_NODE_WEB), \
     START_OPTION, \
@@ -39,7 +50,11 @@ typedef struct {
     const char *output;
     const char *into;    /* the folder of a site that continues; NULL: the site is new */
     p2p_swarm *previous; /* the description that the meeting continues, or NULL */
+    const char *key;     /* the argument of --certificate, or NULL */
     int yes;
+    int resumes; /* the meeting has ended earlier, so only the node starts */
+    site_run run;
+    site_list expected;
     p2p_meeting meeting; /* its user is this struct */
     p2p_identity identity;
     site_folder folder;
@@ -47,7 +62,10 @@ typedef struct {
     node_request node;
 } site_meeting;
 
-void site_meeting_init(site_meeting *self, const command *cmd);
+/** Call this before the options are read. */
+void site_meeting_init(site_meeting *self, const command *cmd, int argc, char **argv);
+/** Add an input that tells this command from others. */
+void site_meeting_identify(site_meeting *self, const char *word);
 /** Returns 1 if the option is one of MEETING_OPTIONS. A wrong argument ends the process. */
 int site_meeting_take(site_meeting *self, int opt, int argc, char **argv);
 /** Call this if the site has no table. An option for the node then ends the process. */
@@ -56,18 +74,21 @@ void site_meeting_expect_no_node(site_meeting *self);
 /** Take the options of an earlier command for the node, unless they are given again. The texts are borrowed. */
 void site_meeting_inherit(site_meeting *self, const json_t *options);
 
-/** Check the options and set the common callbacks. An error ends the process. */
+/** The question `confirm` of p2p_meeting. */
+p2p_status site_meeting_confirm(void *self, p2p_swarm *swarm, size_t rank, int again);
+
+/** Check the options, and set the common callbacks and `resumes`. An error ends the process. */
 void site_meeting_open(site_meeting *self, int stdin_is_used);
 
 /**
- * Check the options, claim the folder, make the key pair and set the common callbacks. An error ends the process.
+ * Check the options, claim the folder, save the key pair, and call site_meeting_open. An error ends the process.
  *
  * @param folder        the default of --output.
  * @param stdin_is_used as for dialogue_open.
  */
 void site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used);
 
-/** Write the folder if the meeting has succeeded, and destroy the description. Returns an exit status. */
+/** Write the folder if the meeting has given a description, and destroy the description. Returns an exit status. */
 int site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status);
 
 /** Print the command that restarts the node, and run the node. Returns an exit status. */

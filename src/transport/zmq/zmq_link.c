@@ -419,7 +419,7 @@ set_own(zmq_link *self, const p2pi_zmq_config *config)
     self->own.is_outbound = p2pi_endpoint_is_outbound(config->listen);
     if (config->identity != NULL)
         self->own.identity = *config->identity;
-    crypto_generichash(self->own.swarm, sizeof self->own.swarm, (const uint8_t *)name, strlen(name), NULL, 0);
+    snprintf(self->own.swarm, sizeof self->own.swarm, "%s", name);
 }
 
 /* Each connection has a descriptor, and each socket too. A tunnel adds five, and an edge may have two tunnels. */

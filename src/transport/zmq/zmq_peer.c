@@ -179,16 +179,10 @@ p2pi_zmq_peer_trouble(p2pi_zmq_peer *self, char *line, size_t cap)
 
 /* ---- connecting */
 
-/* The token is a hash of the swarm and the node that connects, keyed with the X25519 secret of both nodes. */
 static p2p_status
 connect_at_relay(const p2pi_zmq_peer *self, p2pi_tunnel **tunnel, void *socket, p2pi_way way)
 {
-    const char *client = socket == self->dealer ? self->own->identity.public_key : self->key;
-    uint8_t subject[sizeof self->own->swarm + sizeof self->key];
-
-    memcpy(subject, self->own->swarm, sizeof self->own->swarm);
-    memcpy(subject + sizeof self->own->swarm, client, sizeof self->key);
-    if (!p2pi_pair_secret(way.token, sizeof way.token, &self->own->identity, self->key, subject, sizeof subject))
+    if (!p2pi_edge_token(way.token, &self->own->identity, self->key, self->own->swarm, socket == self->dealer))
         return p2p_fail(P2P_EINVAL, "node %u: a relay needs security curve, and a valid key", self->rank);
     way.side = socket == self->dealer;
     return p2pi_zmq_connect(tunnel, socket, &way);

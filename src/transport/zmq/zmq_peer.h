@@ -24,7 +24,7 @@ typedef struct {
     void *router;
     const char *listen; /* the endpoint to which it is bound */
     p2p_identity identity;
-    uint8_t swarm[16]; /* hash of its name */
+    char swarm[256]; /* its name */
     double timeout, linger;
     int direct;
     int is_outbound; /* it accepts no connections, so its DEALERs receive */

@@ -130,7 +130,7 @@ set_up(void)
                                     .identity = &s->identity,
                                     .name = "kiel",
                                     .host = "nat",
-                                    .agree = agree,
+                                    .confirm = agree,
                                     .on_wait = on_wait,
                                     .is_running = is_running,
                                     .stop = stop,

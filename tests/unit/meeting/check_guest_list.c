@@ -2,6 +2,7 @@
 #include "runner.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 static const p2p_meeting meeting = { .lifetime = 100 };
 static p2p_card cards[3];
@@ -121,6 +122,26 @@ START_TEST(a_silent_guest_does_not_block_its_endpoint)
 }
 END_TEST
 
+START_TEST(a_restored_list_has_the_tickets_and_the_guests)
+{
+    uint8_t first[P2PI_SECRET_BYTES], second[P2PI_SECRET_BYTES], *bytes;
+    size_t len;
+
+    memcpy(first, issue(0), sizeof first);
+    memcpy(second, issue(0), sizeof second);
+    ck_assert_int_eq(knock("thief", first, 1), P2PI_ADMITTED);
+    p2pi_guest_list_remove(&list, 1, P2PI_REFUSED_BY_INVITER);
+    bytes = p2pi_guest_list_encode(&list, 5000, &len);
+    close_list();
+    open_list();
+    ck_assert(p2pi_guest_list_decode(&list, bytes, len, 5090, 0));
+    free(bytes);
+    ck_assert_int_eq(knock("thief", first, 1), P2PI_REFUSED_BY_INVITER);
+    ck_assert_int_eq(knock("b", second, 10), P2PI_REFUSED_EXPIRED);
+    ck_assert_int_eq(knock("b", second, 9), P2PI_ADMITTED);
+}
+END_TEST
+
 START_TEST(the_number_of_tickets_is_limited)
 {
     const p2pi_issued_ticket *ticket;
@@ -173,6 +194,7 @@ guest_list_suite(void)
     tcase_add_test(tc, a_refused_guest_cannot_try_again);
     tcase_add_test(tc, a_silent_guest_keeps_its_place_until_the_new_ticket_is_used);
     tcase_add_test(tc, a_silent_guest_does_not_block_its_endpoint);
+    tcase_add_test(tc, a_restored_list_has_the_tickets_and_the_guests);
     tcase_add_test(tc, the_number_of_tickets_is_limited);
     tcase_add_test(tc, ranks_that_share_a_secret_state_their_places);
     tcase_add_test(tc, a_rank_replaces_its_dead_self_but_no_live_process);

@@ -213,12 +213,28 @@ START_TEST(changed_settings_need_a_new_consent)
 }
 END_TEST
 
-START_TEST(guests_learn_of_a_failed_invitation)
+START_TEST(guests_that_cannot_reach_each_other_get_a_star)
 {
     guests[0].meeting.host = guests[1].meeting.host = "nat";
-    ck_fails(invite(2), P2P_EINVAL, "both behind NAT");
+    ck_ok(invite(2));
+    check_member(&guests[0], 1);
+    ck_assert_str_eq(p2p_swarm_get(guests[0].swarm, "topology"), "star");
+}
+END_TEST
+
+static p2p_status
+decline(void *user, p2p_swarm *swarm, size_t rank, int again)
+{
+    (void)user, (void)swarm, (void)rank, (void)again;
+    return p2p_fail(P2P_EREFUSED, "not these members");
+}
+
+START_TEST(guests_learn_of_a_failed_invitation)
+{
+    inviter.meeting.confirm = decline;
+    ck_fails(invite(2), P2P_EREFUSED, "not these members");
     ck_assert_ptr_nonnull(strstr(guests[0].error, "ended without a swarm"));
-    ck_assert_ptr_nonnull(strstr(guests[1].error, "ended without a swarm"));
+    ck_assert_ptr_nonnull(strstr(guests[1].log, "node 0 (inviter) has left"));
 }
 END_TEST
 
@@ -280,6 +296,7 @@ invitation_suite(void)
     tcase_add_test(tc, the_invitation_goes_on_after_each_no);
     tcase_add_test(tc, a_guest_cannot_show_the_key_of_another);
     tcase_add_test(tc, changed_settings_need_a_new_consent);
+    tcase_add_test(tc, guests_that_cannot_reach_each_other_get_a_star);
     tcase_add_test(tc, guests_learn_of_a_failed_invitation);
     tcase_add_test(tc, ranks_with_a_secret_gather_their_cards);
     suite_add_tcase(s, tc);

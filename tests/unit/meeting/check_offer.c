@@ -63,6 +63,7 @@ static const struct {
     { "topology: file:/etc/passwd", NULL, "name a file" },
     { "topology: matchings:(file:/etc/passwd)", NULL, "name a file" },
     { "topology: periodic:/etc/passwd", NULL, "name a file" },
+    { "method: cafe-s:guide=/etc/passwd", NULL, "names a file" },
     { "mixing: file:/etc/passwd", NULL, "names a file" },
     { "security: none", NULL, "tickets need curve" },
     { "data: /etc/passwd\nshard: own", NULL, "need a table" },
@@ -78,7 +79,7 @@ START_TEST(an_offer_cannot_hide_a_setting)
     p2p_swarm *swarm;
 
     ck_fails(p2pi_offer_open(&swarm, "name: \"\\x9b2J\"", NULL, NULL, 3), P2P_EINVAL, "expected printable");
-    ck_fails(p2pi_offer_open(&swarm, "name: \"\\u202e\"", NULL, NULL, 3), P2P_EPROTO, "invisible characters");
+    ck_fails(p2pi_offer_open(&swarm, "name: \"\\u202e\"", NULL, NULL, 3), P2P_EINVAL, "expected printable");
 }
 END_TEST
 

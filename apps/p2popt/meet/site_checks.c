@@ -1,0 +1,81 @@
+#include "meet/site_checks.h"
+
+#include "common/output_file.h"
+#include "operate/control_socket.h"
+#include "web/http_server.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* The node of an earlier generation has the port until it ends. */
+static p2p_status
+check_port(const char *option, const char *text, int is_running)
+{
+    http_address address;
+    p2p_status st = http_address_parse(&address, option, text);
+    int fd;
+
+    if (st != P2P_OK || is_running || (fd = socket(address.socket.any.sa_family, SOCK_STREAM, 0)) < 0)
+        return st;
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int));
+    if (bind(fd, &address.socket.any,
+             address.socket.any.sa_family == AF_INET ? sizeof address.socket.v4 : sizeof address.socket.v6) != 0)
+        st = p2p_fail(P2P_EIO, "--%s %s: cannot listen there: %s", option, text, strerror(errno));
+    close(fd);
+    return st;
+}
+
+static p2p_status
+check_log(const char *path)
+{
+    FILE *file = fopen(path, "ae");
+
+    if (file == NULL)
+        return p2p_fail(P2P_EIO, "--log %s: cannot be written: %s", path, strerror(errno));
+    fclose(file);
+    return P2P_OK;
+}
+
+p2p_status
+site_check_node(const node_request *node, int is_running)
+{
+    p2p_status st = P2P_OK;
+
+    if (node->metrics_listen != NULL)
+        st = check_port("metrics-listen", node->metrics_listen, is_running);
+    if (st == P2P_OK && node->page.wanted)
+        st = check_port("web", node->page.address, is_running);
+    if (st == P2P_OK && node->saving.folder != NULL)
+        st = output_folder(node->saving.folder);
+    if (st == P2P_OK && node->control != NULL && !is_running && !control_socket_is_possible(node->control))
+        st = p2p_fail(P2P_EIO, "--control %s: expected a short path that is free, in a folder that exists",
+                      node->control);
+    return st == P2P_OK && node->log != NULL ? check_log(node->log) : st;
+}
+
+int
+site_is_expected(const site_list *expected, const char *key)
+{
+    for (size_t i = 0; i < expected->count; i++)
+        if (strcmp(expected->of[i].key, key) == 0)
+            return 1;
+    return expected->count == 0;
+}
+
+p2p_status
+site_check_members(const site_list *expected, const p2p_swarm *swarm, size_t first, size_t own_rank)
+{
+    for (size_t rank = first; rank < p2p_swarm_size(swarm); rank++)
+        if (rank != own_rank && !site_is_expected(expected, p2p_swarm_public_key(swarm, rank)))
+            return p2p_fail(P2P_EREFUSED,
+                            "%s has the key %s, which --expect does not name: no data have left this site",
+                            p2p_swarm_label(swarm, rank).s, p2p_swarm_public_key(swarm, rank));
+    for (size_t i = 0; i < expected->count; i++)
+        if (p2p_swarm_rank_of(swarm, expected->of[i].key, &(size_t){ 0 }) != P2P_OK)
+            return p2p_fail(P2P_EREFUSED, "--expect %s: no member has this key: no data have left this site",
+                            expected->of[i].key);
+    return P2P_OK;
+}
