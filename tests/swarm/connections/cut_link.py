@@ -13,7 +13,7 @@ from forwarding import Forwarder, free_ports
 NODES = 4
 keys = {"topology": "complete", "problem": "logistic:lambda=0.01", "data": "sample:heart", "shard": "by-label"}
 keys |= {
-    "rounds": 400,
+    "rounds": 1000,
     "report-every": 0,
     "search": "no",
     "security": "none",
