@@ -294,9 +294,7 @@ class Node:
         """Whether x has converged. It is final when `next` has returned False, and then outlasts `close`."""
         if self._verdict is not None:
             return self._verdict
-        sizes = ffi.new("double[]", lib.p2p_node_sizes(self._node, ffi.NULL, 0))
-        lib.p2p_node_sizes(self._node, sizes, len(sizes))
-        return verdict_of(lib.p2p_node_verdict(self._node), tuple(sizes))
+        return verdict_of(lib.p2p_node_verdict(self._node))
 
     @property
     def report(self) -> Report:

@@ -22,19 +22,18 @@ class Verdict:
     duality_gap: float  #: of a game on a bounded set
     layer: str | None  #: with the largest residual
     no_better: bool  #: the result is no better than the start
-    sizes: tuple[float, ...]  #: at a `Node`: the size X of each block of the residual
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
         return self._text
 
 
-def verdict_of(v: Any, sizes: tuple[float, ...] = ()) -> Verdict:
+def verdict_of(v: Any) -> Verdict:
     """Copy a p2p_verdict."""
     line = lib.p2p_verdict_text(ffi.addressof(v))
     words = text(lib.p2p_outcome_name(v.outcome)), (None, "bound", "residual")[v.measure]
     layer = ffi.string(v.layer).decode(errors="ignore") or None
-    return Verdict(*words, v.figure, v.tolerance, v.duality_gap, layer, bool(v.no_better), sizes, text(line.s))
+    return Verdict(*words, v.figure, v.tolerance, v.duality_gap, layer, bool(v.no_better), text(line.s))
 
 
 def warn_unless_converged(verdict: Verdict, rounds: int, stacklevel: int) -> None:

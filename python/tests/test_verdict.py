@@ -97,6 +97,15 @@ def test_a_solution_at_zero_is_found(dtype):
     assert node.verdict.outcome == "converged" and abs(points[0]).max() < (1e-4 if dtype == np.float32 else 1e-9)
 
 
+@pytest.mark.parametrize("method", ["acold", "cold-vi"])
+@pytest.mark.parametrize("dtype, start", [(np.float32, 1e6), (np.float64, 1e12)])
+def test_a_far_start_does_not_loosen_the_verdict(method, dtype, start):
+    node = {"smoothness": 0, "game": method == "cold-vi"}
+    points, node, _ = run(affine(HESSIANS), np.full(DIM, start, dtype), node, method=method)
+    assert node.verdict.outcome == "converged"
+    assert_allclose(points[0], np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), atol=1e-3)
+
+
 def test_a_bound_reaches_machine_precision_at_zero():
     _, node, _ = run(affine(HESSIANS, 0 * OFFSETS), np.ones(DIM), {"convexity": 0.1})
     assert node.verdict.outcome == "converged" and 1e-45 < node.verdict.figure < 1e-30

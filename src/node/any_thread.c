@@ -144,15 +144,6 @@ p2p_node_verdict(const p2p_node *self)
     return p2pi_machine_verdict(self->driver.machine);
 }
 
-size_t
-p2p_node_sizes(const p2p_node *self, double *sizes, size_t capacity)
-{
-    if (self == NULL)
-        return 0;
-    P2PI_TURN(self->turns);
-    return p2pi_machine_sizes(self->driver.machine, sizes, sizes != NULL ? capacity : 0);
-}
-
 p2p_status
 p2p_node_set(p2p_node *self, const char *option, const char *value)
 {

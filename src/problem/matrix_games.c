@@ -29,6 +29,7 @@ typedef struct {
     size_t rows, first; /* of the whole matrix; index of the first row of this node */
     p2pi_rows own;      /* A or M */
     double *q;          /* for the own rows; NULL: matrix-game */
+    double offset;      /* that has been subtracted from each payoff */
     double *work;       /* an entry for each own row */
 } matrix_game;
 
@@ -66,7 +67,8 @@ payoff_value(p2p_problem *self, const double *x, const size_t *idx, size_t count
 
     (void)idx, (void)count;
     p2pi_rows_times(&s->own, own_rows(s), x + s->rows, s->work);
-    return p2p_vec_dot((p2p_view){ x + s->first, s->own.rows, P2P_F64 }, (p2p_view){ s->work, s->own.rows, P2P_F64 });
+    return s->offset +
+           p2p_vec_dot((p2p_view){ x + s->first, s->own.rows, P2P_F64 }, (p2p_view){ s->work, s->own.rows, P2P_F64 });
 }
 
 static void
@@ -147,7 +149,8 @@ copy_rows(p2p_problem *self, size_t cols, double factor)
         p2pi_rows_get(&data->rows, j, row + 1);
         memmove(row, row + 1, label * sizeof *row);
         row[label] = data->labels[j];
-        p2p_vec_scale((p2p_vec){ row, width, P2P_F64 }, factor);
+        for (size_t k = 0; k < width; k++)
+            row[k] = factor * (row[k] - s->offset);
         if (s->q != NULL)
             s->q[j] = row[cols];
     }
@@ -212,14 +215,31 @@ draw_payoffs(p2p_problem *self)
     return st;
 }
 
+/*
+ * Returns the number nearest to 0 in the range of the file. A common offset of the payoffs does not change the equilibrium,
+ * but it would make the operators of the nodes steep and unequal.
+ */
+static double
+offset_of(const p2pi_ranges *ranges)
+{
+    double low = INFINITY, high = -INFINITY;
+
+    for (size_t k = 0; ranges->low != NULL && k < ranges->cols; k++) {
+        low = fmin(low, ranges->low[k]);
+        high = fmax(high, ranges->high[k]);
+    }
+    return low <= high ? fmin(fmax(0, low), high) : 0;
+}
+
 static p2p_status
 read_payoffs(p2p_problem *self)
 {
-    const matrix_game *s = self->state;
-    const p2p_status st = read_matrix(self, width_of(self->data), self->data->own);
+    matrix_game *s = self->state;
     char notice[128];
+    p2p_status st;
 
-    if (st != P2P_OK)
+    s->offset = offset_of(&self->data->whole->ranges);
+    if ((st = read_matrix(self, width_of(self->data), self->data->own)) != P2P_OK)
         return st;
     if ((s->param.rows != P2P_AUTO_INT && (size_t)s->param.rows != s->rows) ||
         (s->param.cols != P2P_AUTO_INT && (size_t)s->param.cols != s->own.cols))
@@ -290,13 +310,16 @@ affine_game_open(p2p_problem *self)
 {
     const matrix_game *s = self->state;
     const size_t dim = self->data != NULL ? width_of(self->data) - 1 : 0;
-    char notice[128];
+    char notice[256];
     p2p_status st;
 
     if (self->data == NULL)
         return p2p_fail(P2P_EINVAL, "needs a data set with the rows of M and q");
     self->flags |= P2P_PROBLEM_GAME;
-    snprintf(notice, sizeof notice, "the file has F(x) = M x + q for %zu variables, with q in its last column", dim);
+    snprintf(notice, sizeof notice, "the file has F(x) = M x + q for %zu variables, with q in its last column%s", dim,
+             s->param.players.s[0] == '\0' && dim > 1
+                 ? "; if their units differ, the verdict needs the option players"
+                 : "");
     if ((st = check_rows(self, dim)) != P2P_OK ||
         (st = read_matrix(self, dim, self->data->own || self->data->total > dim)) != P2P_OK ||
         (st = add_players(self, s->param.players.s, dim)) != P2P_OK || (st = name_entries(self, dim)) != P2P_OK ||

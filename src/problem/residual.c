@@ -4,11 +4,12 @@
 #include <math.h>
 
 static const double probe_length = 1e-3;
+static const double shrunk = 1e-3; /* a block below this share of its largest size may tend to 0 */
 
 typedef struct {
     double game,
         minimum;     /* goals. The error of a minimisation is often 1000 times its residual, and falls steadily */
-    double vanished; /* a block below this share of its largest size tends to 0 */
+    double vanished; /* a block below this share of the other blocks is rounding noise */
     double roundoff;
 } precision;
 
@@ -61,33 +62,51 @@ writable_block_of(const p2p_problem *problem, size_t block, p2p_vec v)
     return (p2p_vec){ (void *)part.data, part.dim, part.type };
 }
 
+static double
+rms_of(const p2p_problem *problem, size_t block, p2p_view v)
+{
+    const p2p_view part = block_of(problem, block, v);
+
+    return p2p_vec_norm2(part) / sqrt((double)part.dim);
+}
+
+/* ---- the point */
+
+/* Blocks that tend to 0 together must be tried together, although they shrink at different times. */
+void
+p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest)
+{
+    const size_t blocks = p2pi_residual_blocks(problem);
+    int has_shrunk = 0;
+
+    for (size_t b = 0; b < blocks; b++) {
+        const double size = rms_of(problem, b, p2p_view_of(x));
+
+        largest[b] = fmax(largest[b], size);
+        has_shrunk |= size > 0 && size < shrunk * largest[b];
+    }
+    for (size_t b = 0; has_shrunk && b < blocks; b++) {
+        const double size = rms_of(problem, b, p2p_view_of(x));
+
+        if (size < sqrt(shrunk) * largest[b]) {
+            largest[b] = size;
+            p2p_vec_zero(writable_block_of(problem, b, x));
+        }
+    }
+}
+
 /* ---- the probe */
 
-/* Relative to its own size, a block that tends to 0 never converges. It therefore keeps a part of a reference size. */
-static double
-unless_vanished(const precision *p, double size, double reference)
-{
-    return size > p->vanished * reference ? size : p->vanished / p->game * reference;
-}
-
-static void
-update_size(const precision *p, p2p_view x, p2pi_block_size *s)
-{
-    const double size = p2p_vec_norm2(x) / sqrt((double)x.dim);
-
-    s->largest = fmax(s->largest, size);
-    s->size = unless_vanished(p, size, s->largest);
-}
-
 p2p_status
-p2pi_residual_probe(p2p_problem *problem, p2p_view x, p2pi_block_size *sizes, p2p_vec y)
+p2pi_residual_probe(p2p_problem *problem, p2p_view x, p2p_vec y)
 {
     for (size_t b = 0; b < p2pi_residual_blocks(problem); b++) {
-        update_size(precision_of(problem), block_of(problem, b, x), &sizes[b]);
+        const double size = rms_of(problem, b, x);
+
         for (size_t k = offset_of(problem, b), end = offset_of(problem, b + 1); k < end; k++) {
             const double s = (k % 2 ? -1 : 1) * (1 + sin((double)k * (double)k) / 2);
 
-            p2p_vec_set(y, k, p2p_vec_get(x, k) + probe_length * sizes[b].size * s);
+            p2p_vec_set(y, k, p2p_vec_get(x, k) + probe_length * size * s);
         }
     }
     return p2p_problem_prox(problem, FLT_MIN, y);
@@ -108,28 +127,38 @@ p2pi_residual_add(const p2p_problem *problem, p2p_view at_x, p2p_view at_probe, 
 
 /* Returns G. Its lower limit keeps the rounding errors of the F_i well below the goal. */
 static double
-slope_of(const p2p_problem *problem, const p2pi_block_sums *sums, double terms)
+slope_of(const p2p_problem *problem, const p2pi_block_sums *sums, double terms, int is_origin)
 {
     const double gradient = sqrt(sums->gradient / terms), slope = sqrt(sums->change / terms) / probe_length;
     const double least = 64 * precision_of(problem)->roundoff / p2pi_residual_goal(problem) * gradient;
 
-    return slope > 0 ? fmax(slope, least) : gradient;
+    return slope > 0 || is_origin ? fmax(slope, least) : gradient;
 }
 
-/* A block that has always been 0 takes its units from the other blocks. product: their largest X G. */
+/*
+ * A block that is 0 takes its units from the other blocks. product: their largest X G. If they have none, X is so small
+ * that no bound limits the step.
+ */
 static double
 size_of(double size, double slope, double product)
 {
-    return size > 0 || slope == 0 ? size : product / slope;
+    if (size > 0 || slope == 0)
+        return size;
+    return product > 0 ? product / slope : 1e-15;
 }
 
-/* If F is 0 in a block, only a regulariser can move it. If x is 0, every step size shows whether it moves. */
+/* Relative to its own size, rounding noise never converges, as the intercept of centred data. */
+static double
+unless_vanished(const precision *p, double size, double reference)
+{
+    return size > p->vanished * reference ? size : p->vanished / p->game * reference;
+}
+
+/* If F is 0 in a block, only a regulariser can move it. */
 static double
 step_of(double size, double slope)
 {
-    if (slope == 0)
-        return 1e30;
-    return size > 0 ? size / slope : 1;
+    return slope > 0 ? size / slope : 1e30;
 }
 
 static p2p_status
@@ -148,21 +177,22 @@ apply_prox(p2p_problem *problem, size_t block, double step, p2p_vec y)
 }
 
 p2p_status
-p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_size *sizes,
-                 const p2pi_block_sums *sums, double weight, p2p_vec work, p2pi_residual *out)
+p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_sums *sums, double weight,
+                 p2p_vec work, p2pi_residual *out)
 {
     const size_t blocks = p2pi_residual_blocks(problem);
+    const int is_origin = p2p_vec_norm2(x) == 0;
     double product = 0;
 
     *out = (p2pi_residual){ 0 };
     for (size_t b = 0; b < blocks; b++)
         product =
-            fmax(product, sizes[b].size * slope_of(problem, &sums[b], weight * (double)block_of(problem, b, x).dim));
+            fmax(product, rms_of(problem, b, x) *
+                              slope_of(problem, &sums[b], weight * (double)block_of(problem, b, x).dim, is_origin));
     for (size_t b = 0; b < blocks; b++) {
         const p2p_vec y = writable_block_of(problem, b, work);
-        const double slope = slope_of(problem, &sums[b], weight * (double)y.dim);
-        const double own = size_of(sizes[b].size, slope, product), step = step_of(own, slope);
-        /* A block may be rounding noise from the start, like the intercept of centred data. */
+        const double slope = slope_of(problem, &sums[b], weight * (double)y.dim, is_origin);
+        const double own = size_of(rms_of(problem, b, x), slope, product), step = step_of(own, slope);
         const double size = unless_vanished(precision_of(problem), own, slope > 0 ? sqrt(product * step) : 0);
         double moved;
         p2p_status st;

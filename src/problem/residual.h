@@ -16,11 +16,6 @@
 
 #include "problem/problems.h"
 
-/** X of a block, and the largest |x| so far. It begins zeroed. */
-typedef struct {
-    double size, largest;
-} p2pi_block_size;
-
 /** Squared norms in a block, which the nodes add up: of F_i(x), and of its change at the probe. */
 typedef struct {
     double gradient, change;
@@ -31,17 +26,22 @@ typedef struct {
     size_t block; /* that has it */
 } p2pi_residual;
 
-/** Returns the length of the arrays `sizes` and `sums` below: 1, or the number of layers. */
+/** Returns the length of the arrays `largest` and `sums` below: 1, or the number of layers. */
 size_t p2pi_residual_blocks(const p2p_problem *problem);
 /** Returns the residual that the tolerance auto stands for. */
 double p2pi_residual_goal(const p2p_problem *problem);
 
-/** Update the sizes with x, and set y to the point of the probe. Errors of the prox. */
-p2p_status p2pi_residual_probe(p2p_problem *problem, p2p_view x, p2pi_block_size *sizes, p2p_vec y);
+/**
+ * Relative to its own size, a block that tends to 0 never converges. Set the blocks of x to 0 that have shrunk a lot, so
+ * that a check can test this point. largest: the size of each block since it was last tried; it begins zeroed.
+ */
+void p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest);
+/** Set y to the point of the probe. Errors of the prox. */
+p2p_status p2pi_residual_probe(p2p_problem *problem, p2p_view x, p2p_vec y);
 /** Add the gradients of one node, at x and at the probe. A block that is not finite at the probe adds no change. */
 void p2pi_residual_add(const p2p_problem *problem, p2p_view at_x, p2p_view at_probe, p2pi_block_sums *sums);
 /** Compute the residual from the mean gradient g. weight: of the nodes in the sums. Errors of the prox. */
-p2p_status p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_size *sizes,
-                            const p2pi_block_sums *sums, double weight, p2p_vec work, p2pi_residual *out);
+p2p_status p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_sums *sums, double weight,
+                            p2p_vec work, p2pi_residual *out);
 
 #endif

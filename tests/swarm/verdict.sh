@@ -49,7 +49,7 @@ check "a number of rounds gives these rounds" counts
 
 game() {
     "$P2POPT" run --transport sim --quiet --nodes 4 --problem bilinear-game:set=simplex --method extragradient \
-        --topology star "$@" >run.out
+        --topology star >run.out
 }
 solves() { game && said run.out "converged: relative residual" "(no bound on the error)" "duality gap"; }
 check "a game ends by its relative residual, and shows its duality gap" solves

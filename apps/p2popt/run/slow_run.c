@@ -5,6 +5,7 @@
 #include "dense.h"
 
 #include <math.h>
+#include <p2popt/unstable/node_details.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -126,7 +127,8 @@ explain_floor(const slow_run *run, FILE *out)
 static void
 explain_condition(const slow_run *run, double condition, FILE *out)
 {
-    const int unscaled = run->data != NULL && p2p_data_schema(run->data)->column_count > 0 &&
+    const int unscaled = run->data != NULL && !p2p_problem_is_matrix(run->parts[0]) &&
+                         p2p_data_schema(run->data)->column_count > 0 &&
                          p2p_data_schema(run->data)->scale == P2P_SCALE_NONE;
     const char *method = run->method_named ? ", or --method auto" : "";
     char cause[64] = "the condition number has no known bound";

@@ -33,9 +33,6 @@ P2P_API const p2p_data *p2p_node_data(const p2p_node *self);
 /** Tell the neighbours that the node does not start, as p2p_node_new does after an error. The last error is kept. */
 P2P_API void p2p_node_withdraw(const p2p_node_config *config, p2p_status status);
 
-/** Copy at most `capacity` sizes X of the last relative residual, one for each block. Returns their number, or 0. */
-P2P_API size_t p2p_node_sizes(const p2p_node *self, double *sizes, size_t capacity);
-
 /** Returns 1 if the share of a site is below a tenth of its weight. text is then set to a warning, cut at cap. */
 P2P_API int p2p_share_warning(const p2p_site_share *site, char *text, size_t cap);
 

@@ -27,7 +27,7 @@ p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out)
     *out = p2p_view_of(self->need == P2PI_NEEDS_PROBE ? self->work : self->point);
     if (self->need != P2PI_NEEDS_PROBE)
         return P2P_OK;
-    return p2pi_residual_probe(self->problem, p2p_view_of(self->point), self->sizes, self->work);
+    return p2pi_residual_probe(self->problem, p2p_view_of(self->point), self->work);
 }
 
 /* A curvature that holds everywhere always gives a bound, so the node saves the probe. */
@@ -86,8 +86,7 @@ find_residual(p2pi_check_sums *self, p2pi_findings *found)
 {
     const p2p_view x = p2p_view_of(self->point), g = p2p_view_of(self->sum);
     p2pi_residual r;
-    p2p_status st =
-        p2pi_residual_at(self->problem, x, g, self->sizes, self->blocks, self->evidence->weight, self->work, &r);
+    p2p_status st = p2pi_residual_at(self->problem, x, g, self->blocks, self->evidence->weight, self->work, &r);
 
     *found = (p2pi_findings){ r.residual, p2pi_residual_goal(self->problem), NAN, P2P_MEASURE_RESIDUAL,
                               (uint32_t)r.block };

@@ -21,7 +21,6 @@ typedef struct {
     p2p_problem *problem;
     p2p_vec point, sum; /* sum: of the gradients */
     p2pi_evidence *evidence;
-    p2pi_block_size *sizes;
     p2pi_block_sums *blocks;
     p2p_vec own, work; /* the gradient of this node; scratch within one call */
     p2pi_check_need need;

@@ -66,6 +66,7 @@ struct p2pi_optimality {
     unsigned flags;
     p2p_vec point, sum, work;
     p2pi_check_sums sums;
+    double *largest;   /* size of each block, for p2pi_residual_try_zero */
     p2p_vec gradient;  /* that the node computes itself */
     uint32_t asked_in; /* round after which the driver has computed the gradient at the point */
     struct {
@@ -99,7 +100,7 @@ block_bytes(const p2pi_optimality *self)
 void *
 p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
 {
-    *bytes = sizeof(state) + p2pi_residual_blocks(self->problem) * sizeof(p2pi_block_size) + block_bytes(self) +
+    *bytes = sizeof(state) + p2pi_residual_blocks(self->problem) * sizeof *self->largest + block_bytes(self) +
              2 * vector_bytes(self) + self->local.x.dim * sizeof(double) + self->node->near.degree;
     return self->s;
 }
@@ -110,8 +111,8 @@ divide_memory(p2pi_optimality *self)
     const size_t blocks = p2pi_residual_blocks(self->problem);
     p2pi_check_sums *sums = &self->sums;
 
-    sums->sizes = (void *)(self->s + 1);
-    sums->blocks = (void *)(sums->sizes + blocks);
+    self->largest = (void *)(self->s + 1);
+    sums->blocks = (void *)(self->largest + blocks);
     self->point.data = sums->blocks + blocks;
     self->sum.data = (uint8_t *)self->point.data + vector_bytes(self);
     self->local.x.data = (uint8_t *)self->sum.data + vector_bytes(self);
@@ -582,6 +583,8 @@ take_mean(p2pi_optimality *self, p2p_view x)
         return evaluate(self, p2p_view_of(self->sum), x);
     }
     p2p_vec_scale(self->sum, 1 / (double)self->s->terms);
+    if (self->s->found.measure != P2P_MEASURE_BOUND && self->local.x.dim == 0)
+        p2pi_residual_try_zero(self->problem, self->sum, self->largest);
     st = p2p_problem_prox(self->problem, FLT_MIN, self->sum);
     return st == P2P_OK ? evaluate(self, p2p_view_of(self->sum), x) : st;
 }
@@ -753,16 +756,6 @@ int
 p2pi_optimality_is_random(const p2pi_optimality *self)
 {
     return self->sums.is_random;
-}
-
-size_t
-p2pi_optimality_sizes(const p2pi_optimality *self, double *sizes, size_t capacity)
-{
-    if (self == NULL || self->s->found.measure != P2P_MEASURE_RESIDUAL || self->local.x.dim > 0)
-        return 0;
-    for (size_t b = 0; b < capacity && b < p2pi_residual_blocks(self->problem); b++)
-        sizes[b] = self->sums.sizes[b].size;
-    return p2pi_residual_blocks(self->problem);
 }
 
 int

@@ -71,8 +71,6 @@ p2pi_check_need p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p
 p2p_status p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x);
 /** Returns 1 if the program has given two different gradients at one point. The node then completes no check. */
 int p2pi_optimality_is_random(const p2pi_optimality *self);
-/** As p2p_node_sizes. self may be NULL. */
-size_t p2pi_optimality_sizes(const p2pi_optimality *self, double *sizes, size_t capacity);
 /** Returns 1 if the iterates are added up. The check then has its nodes, and no result yet. */
 int p2pi_optimality_awaits_point(const p2pi_optimality *self);
 /** Returns 1 at the leader if only return-timeout keeps the run from ending. self may be NULL. */

@@ -144,9 +144,8 @@ p2pi_machine_state p2pi_machine_look(const p2pi_machine *self);
 p2p_status p2pi_machine_health(p2pi_machine *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
 /** The iterate. Its data is NULL until the rounds begin. */
 p2p_view p2pi_machine_solution(const p2pi_machine *self);
-/** As p2p_node_verdict and p2p_node_sizes. */
+/** As p2p_node_verdict. */
 p2p_verdict p2pi_machine_verdict(const p2pi_machine *self);
-size_t p2pi_machine_sizes(const p2pi_machine *self, double *sizes, size_t capacity);
 /** Returns 1 if the driver computes the gradient of a check. The probe of a check may be outside the domain of f. */
 int p2pi_machine_checks(const p2pi_machine *self);
 /** As p2p_node_data. */

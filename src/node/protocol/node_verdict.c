@@ -305,9 +305,3 @@ p2pi_machine_verdict(const p2pi_machine *self)
         snprintf(v.layer, sizeof v.layer, "%s", problem->layers[found.block].name);
     return v;
 }
-
-size_t
-p2pi_machine_sizes(const p2pi_machine *self, double *sizes, size_t capacity)
-{
-    return p2pi_optimality_sizes(self->optimality, sizes, capacity);
-}
