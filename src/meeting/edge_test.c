@@ -1,6 +1,7 @@
 #include "meeting/edge_test.h"
 
 #include "base/fail.h"
+#include "swarm/description.h"
 #include "swarm/layout.h"
 #include "transport/endpoint.h"
 #include "transport/pair_secret.h"
@@ -10,13 +11,6 @@
 #include <string.h>
 
 enum { ATTEMPTS = 2 };
-
-/* The nodes of the earlier generation have the first ranks. */
-static size_t
-count_old_members(const p2p_swarm *swarm)
-{
-    return strtoul(p2p_swarm_get(swarm, "previous"), NULL, 10);
-}
 
 /* The preview has the graph also if two neighbours are behind NAT. */
 static p2p_status
@@ -65,7 +59,7 @@ needs_no_probe(const p2pi_meeting_proposal *proposal, size_t rank, const char *d
 p2p_status
 p2pi_edge_test_begin(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, const char *door)
 {
-    const size_t old_members = count_old_members(proposal->swarm);
+    const size_t old_members = p2pi_swarm_old_members(proposal->swarm);
     p2p_neighbourhood near;
     p2p_status st = prepare(self, proposal, &near);
 
@@ -84,7 +78,7 @@ p2pi_edge_test_begin(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal
 static p2p_status
 watch_new_sites(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, p2p_neighbourhood near)
 {
-    const size_t first = count_old_members(proposal->swarm);
+    const size_t first = p2pi_swarm_old_members(proposal->swarm);
     p2p_status st = P2P_OK;
 
     for (size_t rank = first; rank < proposal->nodes && proposal->rank < first && st == P2P_OK; rank++) {

@@ -13,8 +13,8 @@
 /* Seconds: for which two processes may claim one rank, and in which the knock of a dead one may still arrive. */
 enum { CONTEST = 2 * P2PI_MEETING_SILENCE, IN_TRANSIT = 1 };
 
-static size_t
-capacity(const p2pi_guest_list *self)
+size_t
+p2pi_guest_list_capacity(const p2pi_guest_list *self)
 {
     return self->nodes - self->first + P2PI_SPARE_TICKETS;
 }
@@ -23,7 +23,7 @@ p2p_status
 p2pi_guest_list_open(p2pi_guest_list *self)
 {
     self->places = calloc(self->nodes, sizeof *self->places);
-    self->tickets = calloc(capacity(self), sizeof *self->tickets);
+    self->tickets = calloc(p2pi_guest_list_capacity(self), sizeof *self->tickets);
     if (self->places == NULL || self->tickets == NULL)
         return p2pi_fail_memory("meeting", self->nodes * sizeof *self->places);
     for (size_t rank = 1; rank < self->first; rank++) {
@@ -95,7 +95,7 @@ p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticke
 
         if (!is_available(place) || (place->open != NULL && place->open->was_shown))
             continue;
-        if (place->open == NULL && self->issued == capacity(self))
+        if (place->open == NULL && self->issued == p2pi_guest_list_capacity(self))
             return p2p_fail(P2P_EREFUSED, "%d tickets have been replaced, which is the limit: invite again",
                             P2PI_SPARE_TICKETS);
         if (place->open == NULL) {

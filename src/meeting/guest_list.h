@@ -57,6 +57,8 @@ typedef struct {
 /** P2P_EINVAL: the key of an old member is invalid; P2P_ENOMEM. Close the list also after an error. */
 p2p_status p2pi_guest_list_open(p2pi_guest_list *self);
 void p2pi_guest_list_close(p2pi_guest_list *self);
+/** Returns the maximum number of tickets. */
+size_t p2pi_guest_list_capacity(const p2pi_guest_list *self);
 
 /** Record the knock of a guest that has proved the key of its card. Its rank is set unless it is refused. */
 p2pi_admission p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank);

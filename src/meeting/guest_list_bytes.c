@@ -86,7 +86,7 @@ p2pi_guest_list_decode(p2pi_guest_list *self, const uint8_t *bytes, size_t len, 
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
     const uint64_t issued = p2pi_read_uint(&r, 4);
-    int is_valid = issued <= self->nodes - self->first + P2PI_SPARE_TICKETS;
+    int is_valid = issued <= p2pi_guest_list_capacity(self);
 
     while (is_valid && self->issued < issued)
         is_valid = read_ticket(self, &r, epoch);

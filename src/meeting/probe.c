@@ -4,13 +4,13 @@
 #include "base/fail.h"
 #include "base/host.h"
 #include "base/os/os_descriptor.h"
+#include "base/os/os_wait.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { GREETING = 0xff /* the first byte of ZMTP */, LENGTH = 9, THREADS = 32 };
 /* Seconds: for an answer, for the bytes of a probe, and at most between two attempts. */
@@ -28,10 +28,10 @@ answer_of(const char *key, uint8_t answer[LENGTH])
     memcpy(answer + 1, hash, LENGTH - 1);
 }
 
-/* ---- threads that end when a pipe becomes readable */
+/* ---- threads that end when an event is set */
 
 typedef struct {
-    int cancel[2];
+    p2pi_os_event cancel;
     size_t count;
     pthread_t threads[THREADS];
 } probe_threads;
@@ -39,10 +39,8 @@ typedef struct {
 static p2p_status
 start_threads(probe_threads *self, size_t count, void *(*run)(void *), void *user)
 {
-    int error = p2pi_os_pipe(self->cancel) == 0 ? 0 : errno;
+    int error = p2pi_os_event_open(&self->cancel) == 0 ? 0 : errno;
 
-    if (error != 0)
-        self->cancel[0] = self->cancel[1] = -1;
     while (error == 0 && self->count < count && !(error = p2pi_start_thread(&self->threads[self->count], run, user)))
         self->count++;
     return error == 0 ? P2P_OK : p2p_fail(P2P_EIO, "the edges cannot be tested: %s", strerror(error));
@@ -51,20 +49,17 @@ start_threads(probe_threads *self, size_t count, void *(*run)(void *), void *use
 static void
 stop_threads(probe_threads *self)
 {
-    if (self->cancel[0] < 0)
-        return;
-    while (write(self->cancel[1], "", 1) < 0 && errno == EINTR)
-        continue;
+    if (self->count > 0)
+        p2pi_os_event_set(&self->cancel);
     for (size_t i = 0; i < self->count; i++)
         pthread_join(self->threads[i], NULL);
-    close(self->cancel[0]);
-    close(self->cancel[1]);
+    p2pi_os_event_close(&self->cancel);
 }
 
 static int
 is_cancelled(const probe_threads *self, int seconds)
 {
-    return poll(&(struct pollfd){ .fd = self->cancel[0], .events = POLLIN }, 1, 1000 * seconds) > 0;
+    return poll(&(struct pollfd){ .fd = self->cancel.fd, .events = POLLIN }, 1, 1000 * seconds) > 0;
 }
 
 /* ---- the prober */
@@ -111,7 +106,7 @@ run_probes(void *user)
         is_open = 0;
         for (size_t i = first; i < self->count && !is_cancelled(&self->threads, 0); i += THREADS) {
             if (!self->probes[i].has_found)
-                attempt(&self->probes[i], self->threads.cancel[0]);
+                attempt(&self->probes[i], self->threads.cancel.fd);
             is_open |= !self->probes[i].has_found;
         }
     }
@@ -166,7 +161,7 @@ static void *
 run_beacon(void *user)
 {
     p2pi_beacon *self = user;
-    struct pollfd fds[] = { { self->listen_fd, POLLIN, 0 }, { self->threads.cancel[0], POLLIN, 0 } };
+    struct pollfd fds[] = { { self->listen_fd, POLLIN, 0 }, { self->threads.cancel.fd, POLLIN, 0 } };
 
     while (poll(fds, 2, -1) <= 0 || fds[1].revents == 0) {
         p2pi_stream stream = { p2pi_os_accept(self->listen_fd), fds[1].fd, p2pi_clock() + QUESTION };

@@ -1,5 +1,7 @@
 #include "privacy/site_consent.h"
 
+#include "swarm/description.h"
+
 #include <p2popt/unstable/masks.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,13 +23,13 @@ has_other_groups(const p2pi_run_facts *now, const p2pi_run_facts *before)
     return now->groups[0] != '\0' && before->groups[0] != '\0' && strcmp(now->groups, before->groups) != 0;
 }
 
-/* The key `previous` begins with the size of the generation before. Later ranks are new, and need a consent. */
+/* The sites that a generation adds need a consent. */
 static size_t
 first_new_rank(const p2p_swarm *swarm)
 {
-    const char *previous = p2p_swarm_get(swarm, "previous");
+    const size_t old_members = p2pi_swarm_old_members(swarm);
 
-    return previous != NULL && previous[0] != '\0' ? strtoull(previous, NULL, 10) : p2p_swarm_size(swarm);
+    return old_members > 0 ? old_members : p2p_swarm_size(swarm);
 }
 
 static void

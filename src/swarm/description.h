@@ -52,6 +52,8 @@ p2p_status p2pi_swarm_parse(p2p_swarm **out, const char *path, const uint8_t *te
 
 /** Returns 1 if the key was set, and 0 if it has its default. */
 int p2pi_swarm_is_given(const p2p_swarm *self, const char *key);
+/** Returns the size of the previous generation, whose nodes have the first ranks. 0: there is none. */
+size_t p2pi_swarm_old_members(const p2p_swarm *self);
 
 /** Build the layout, unless it exists. */
 p2p_status p2pi_swarm_layout(p2p_swarm *self);

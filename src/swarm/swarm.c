@@ -413,6 +413,12 @@ p2pi_swarm_is_given(const p2p_swarm *self, const char *key)
     return self->given[find(key) - keys];
 }
 
+size_t
+p2pi_swarm_old_members(const p2p_swarm *self)
+{
+    return strtoul(self->values.previous.s, NULL, 10);
+}
+
 p2p_status
 p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status status)
 {

@@ -93,6 +93,12 @@ present(offer_review *self, p2p_swarm *offer, size_t rank)
     return P2P_OK;
 }
 
+static p2p_status
+explain_refusal(p2p_status st)
+{
+    return st == P2P_EREFUSED ? p2p_fail(st, "this site does not take part, and no data have left it") : st;
+}
+
 p2p_status
 offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again)
 {
@@ -107,21 +113,22 @@ offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again)
                       is_unmasked ? "Take part, although other sites see sums of this site alone?" : "Take part?");
     if (st == P2P_OK && is_unmasked)
         self->site->allow_unmasked = self->was_allowed = 1;
-    return st == P2P_EREFUSED ? p2p_fail(st, "this site does not take part, and no data have left it") : st;
+    return explain_refusal(st);
 }
 
 p2p_status
 offer_review_confirm(offer_review *self, const p2p_swarm *swarm, size_t rank, int again)
 {
-    p2p_swarm *defaults = NULL;
-    p2p_status st = again ? P2P_OK : p2p_swarm_new(&defaults);
+    p2p_swarm *defaults;
+    p2p_status st;
 
-    if (st != P2P_OK)
-        return st;
-    if (!again)
+    if (!again) {
+        if ((st = p2p_swarm_new(&defaults)) != P2P_OK)
+            return st;
         print_settings(self, swarm, defaults, rank);
-    p2p_swarm_destroy(&defaults);
+        p2p_swarm_destroy(&defaults);
+    }
     st = dialogue_ask(again, "Start with these members? Each other operator must see the swarm code %s.",
                       p2p_swarm_code(swarm).s);
-    return st == P2P_EREFUSED ? p2p_fail(st, "this site does not take part, and no data have left it") : st;
+    return explain_refusal(st);
 }

@@ -72,12 +72,9 @@ check_agreement(p2pi_machine *self)
 static p2p_status
 with_remedy(const p2pi_machine *self, p2p_status status)
 {
-    char error[1024];
-
     if (status == P2P_OK || !self->node.masked)
         return status;
-    snprintf(error, sizeof error, "%s", p2p_last_error());
-    return p2p_fail(status, "%s; " P2PI_ASK_FOR_MODEL, error);
+    return p2p_fail(status, "%s; " P2PI_ASK_FOR_MODEL, p2p_last_error());
 }
 
 static void
