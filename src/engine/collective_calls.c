@@ -205,9 +205,11 @@ static p2p_status
 laplacian(p2p_context *m, const char *function, p2p_collective *c, double gain, p2p_duals *duals,
           p2pi_gossip_result out)
 {
-    p2p_status st = c != NULL && c->route->laplacian != NULL && c->arrived ? P2P_OK : check_result(m, function, c, 1);
+    p2p_status st;
 
-    if (st != P2P_OK ||
+    if (c == NULL || c->route->laplacian == NULL)
+        return check_result(m, function, c, 1);
+    if ((!c->arrived && (st = check_result(m, function, c, 1)) != P2P_OK) ||
         (out.z.data != NULL && (st = check_shape(m, function, p2p_view_of(out.z), c->shape)) != P2P_OK) ||
         (duals != NULL && (st = check_shape(m, function, p2p_duals_sum(m, duals), c->shape)) != P2P_OK))
         return st;

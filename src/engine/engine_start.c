@@ -5,7 +5,6 @@
 #include "base/fail.h"
 #include "collective/held_duals.h"
 #include "collective/resync.h"
-#include "engine/fitting.h"
 #include "engine/windows.h"
 #include "problem/problems.h"
 

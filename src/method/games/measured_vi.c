@@ -59,11 +59,12 @@ last_phase(const p2p_context *m)
 static void
 find_phase(p2pi_measured_vi *self, const p2p_context *m)
 {
-    const double least = fmax(EVERY, last_phase(m) + 1);
+    const uint32_t least = last_phase(m) + 1 > EVERY ? last_phase(m) + 1 : EVERY;
     uint32_t begin = 0;
 
     self->survey = 1;
-    for (uint32_t length; m->round - begin >= (length = (uint32_t)fmax(least, begin / SHARE)); begin += length)
+    for (uint32_t length; m->round - begin >= (length = begin / SHARE > least ? begin / SHARE : least);
+         begin += length)
         self->survey++;
     self->phase = m->round - begin;
 }
