@@ -304,7 +304,7 @@ typedef struct {
  * Make a node: check everything, read its data, build the method, bind the socket.
  *
  * It calls no callback. If the host name of the endpoint has no address yet, the running node waits for one, for up to
- * connect-timeout. After an error, it tries for up to 10 s to tell the neighbours; see "Waits" in p2popt-node(1).
+ * connect-timeout. After an error, it tries for up to 10 s to notify the neighbours. See "Waits" in p2popt-node(1).
  * @return P2P_OK; P2P_EINVAL, P2P_EPARSE, P2P_ENOTSUP (the message names the value and what is allowed); P2P_EIO
  *         (data, address in use); P2P_ENOMEM.
  */

@@ -15,7 +15,7 @@ void p2pi_text_vappend(char *text, size_t cap, const char *format, va_list args)
 int p2pi_code_is_control(uint32_t code);
 /** Returns 1 if the text has no control character. */
 int p2pi_text_is_printable(const char *text);
-/** Returns 1 if it is also valid UTF-8. */
+/** Returns 1 if the text is valid UTF-8, and has no control character. */
 int p2pi_text_is_plain_utf8(const char *text);
 /** Replace each control character by "?". */
 void p2pi_text_make_printable(char *text);

@@ -27,7 +27,7 @@ prepare(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, p2p_neighbo
     return self->probes != NULL ? P2P_OK : p2pi_fail_memory("meeting", proposal->nodes * sizeof *self->probes);
 }
 
-/* It adds nothing if only the other site can connect. At a relay, the probe takes the place of this site's node. */
+/* No probe is added if only the other site can connect. At a relay, the probe takes the place of this site's node. */
 static p2p_status
 add_probe(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, size_t rank, unsigned wanted)
 {
@@ -92,7 +92,7 @@ watch_new_sites(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, p2p
     return st;
 }
 
-/* A probe cannot tell the door from a node. A knock can (visit.h). */
+/* Only a knock can distinguish the door from a node (visit.h). */
 p2p_status
 p2pi_edge_test_watch(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, const char *door)
 {

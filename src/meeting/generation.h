@@ -1,4 +1,4 @@
-/* What the inviter and an old member derive for the next generation of their swarm, without a ticket. Node 0 invites. */
+/* The next generation of a swarm. Node 0 invites. The old members derive its address and their secrets without a ticket. */
 #ifndef P2PI_GENERATION_H
 #define P2PI_GENERATION_H
 

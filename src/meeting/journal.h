@@ -26,7 +26,7 @@ typedef struct {
 p2p_status p2pi_journal_open(p2pi_journal *self, const char *path, const char *subject);
 void p2pi_journal_close(p2pi_journal *self);
 
-/** It returns when the disk has the file. P2P_EIO. */
+/** Write the file, and wait until the disk has it. P2P_EIO. */
 p2p_status p2pi_journal_save(const p2pi_journal *self);
 /** Save another promise, or none if it is NULL. P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_journal_promise(p2pi_journal *self, const char *proposal);

@@ -31,7 +31,7 @@ typedef enum {
     P2PI_GUEST_HAS_CARDS
 } p2pi_stance;
 
-/** Why a meeting does not advance. It reveals no data of a site. */
+/** The reason for which a meeting does not advance. It reveals no data of a site. */
 typedef enum {
     P2PI_TROUBLE_NONE,
     P2PI_TROUBLE_SILENT,

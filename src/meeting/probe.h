@@ -1,5 +1,5 @@
 /*
- * Finds out who answers at the other end of an edge: the beacon of a site that is in a meeting, or a node.
+ * A probe identifies the other end of an edge. That end is a node, or the beacon of a site that is in a meeting.
  *
  * A probe sends nine bytes, which a node takes for an unfinished greeting of ZeroMQ. A beacon replies with a hash of its
  * public key. A node sends its own greeting. Nothing is authenticated, so an answer must not replace a consent.

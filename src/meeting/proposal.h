@@ -1,5 +1,5 @@
 /*
- * What the sites agree to, and the questions to the program about it. A proposal is the text
+ * A proposal names the members and the settings of a swarm. Each site asks its program to agree to it. It is the text
  *
  *     the cards   "\f"   the settings (offer.h)
  *
@@ -37,13 +37,13 @@ char *p2pi_proposal_format(const char *settings, const p2p_card *cards, size_t n
 
 /** Take an untrusted text. Answers remain valid for the parts that are equal. Errors: as p2pi_offer_open. */
 p2p_status p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, size_t nodes);
-/** The same for a saved text with cards, in which the key of this site gives its rank. */
+/** Take a saved text with cards. The key of this site gives its rank. */
 p2p_status p2pi_proposal_recall(p2pi_meeting_proposal *self, const char *text);
 void p2pi_proposal_clear(p2pi_meeting_proposal *self);
 
 /** Ask about the settings, unless the program has agreed. Returns its answer. */
 p2p_status p2pi_proposal_agree(p2pi_meeting_proposal *self);
-/** The same, and then ask about the members. */
+/** Ask about the settings, and then about the members. Returns the answer. */
 p2p_status p2pi_proposal_confirm(p2pi_meeting_proposal *self);
 /** Wait for both answers, and make the description. The caller destroys it. */
 p2p_status p2pi_proposal_conclude(p2pi_meeting_proposal *self, p2p_swarm **out);

@@ -324,7 +324,7 @@ release_cards(reception *self)
     return P2P_OK;
 }
 
-/* The guests learn of each change at once, but only after the journal has it. */
+/* The guests receive each change as soon as the journal has it. */
 static p2p_status
 advance(reception *self)
 {

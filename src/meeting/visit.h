@@ -6,7 +6,7 @@
 
 #include <p2popt/meeting.h>
 
-/** What has happened in a visit. */
+/** The events of a visit. */
 typedef struct {
     int has_knocked, was_heard, has_cards;
     int found_node; /* a node has the address of the meeting */
@@ -23,7 +23,7 @@ typedef struct {
     p2p_status (*consider)(void *user, const char *offer, size_t rank, size_t nodes, int again);
     void *user;
     const p2pi_edge_test *edges; /* its results go to the inviter. NULL: none */
-    int misses_inviter;          /* the log has said so */
+    int misses_inviter;          /* the log has a warning about its silence */
     p2pi_visit_log *log;         /* may be NULL */
 } p2pi_visit;
 

@@ -37,7 +37,7 @@ typedef struct {
 /** Open a link. context: of ZeroMQ, shared by all nodes of the swarm. NULL: use the endpoints of the description. */
 p2p_status p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p2pi_link_limits limits,
                            p2pi_link_client client);
-/** Open the link of the machine in this way. */
+/** Open a link, and attach the machine to it. */
 p2p_status p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context);
 /** Join a simulated network instead. A step then never waits. P2P_ENOMEM. */
 p2p_status p2pi_drive_join(p2pi_driver *self, const p2p_node_config *config, p2pi_sim *network);

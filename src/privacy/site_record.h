@@ -45,7 +45,7 @@ p2p_status p2pi_site_record_open(p2pi_site_record **out, const char *path, const
  *
  * @param self NULL: there is no record.
  * @return 0, with errno, if that line cannot be written. The message must then not be sent. A bye and a withdrawal
- *         are always sent, so that the other sites learn of a full disk.
+ *         are always sent, so that a site with a full disk can report it.
  */
 int p2pi_site_record_announce(p2pi_site_record *self, size_t receiver, const uint8_t *message, size_t len);
 /** Call this after the link has taken the message. sent: its bytes on the network. */

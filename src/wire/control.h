@@ -134,7 +134,7 @@ p2p_status p2pi_edge_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_e
 size_t p2pi_rank_write(uint8_t *out, uint32_t rank);
 p2p_status p2pi_rank_read(const uint8_t *bytes, size_t len, size_t nodes, uint32_t *rank);
 
-/** Why a node does not take part. A cause has a fixed text, so it reveals no data. */
+/** The reason for which a node does not take part. A cause has a fixed text, so it reveals no data. */
 typedef enum {
     P2PI_NO_CAUSE,
     P2PI_CAUSE_OTHER,

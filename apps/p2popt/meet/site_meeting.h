@@ -64,7 +64,7 @@ typedef struct {
 
 /** Call this before the options are read. */
 void site_meeting_init(site_meeting *self, const command *cmd, int argc, char **argv);
-/** Add an input that tells this command from others. */
+/** Add an input to the hash that identifies this command. */
 void site_meeting_identify(site_meeting *self, const char *word);
 /** Returns 1 if the option is one of MEETING_OPTIONS. A wrong argument ends the process. */
 int site_meeting_take(site_meeting *self, int opt, int argc, char **argv);

@@ -30,7 +30,7 @@ P2P_API p2p_status p2p_byzantine_nodes(const char *text, size_t nodes, unsigned 
  */
 P2P_API const p2p_data *p2p_node_data(const p2p_node *self);
 
-/** Tell the neighbours that the node does not start, as p2p_node_new does after an error. The last error is kept. */
+/** Notify the neighbours that the node does not start, as p2p_node_new does after an error. The last error is kept. */
 P2P_API void p2p_node_withdraw(const p2p_node_config *config, p2p_status status);
 
 /** Returns 1 if the share of a site is below a tenth of its weight. text is then set to a warning, cut at cap. */

@@ -6,7 +6,7 @@
 
 /*
  * With sums, each failure costs all nodes their dual vectors. `auto` therefore takes sums only if the vectors of the
- * edges exceed a limit at some node. All nodes must choose alike, so the memory of this machine does not count.
+ * edges exceed a limit at some node. All nodes need the same choice, so the memory of this machine does not count.
  */
 static int
 needs_sums(const p2pi_comm *comm, size_t per_edge)

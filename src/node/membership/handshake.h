@@ -26,7 +26,7 @@ int p2pi_handshake_is_done(const p2pi_handshake *self, size_t i);
 void p2pi_handshake_greet(p2pi_handshake *self, size_t i);
 /** Ask the neighbour for another welcome. */
 void p2pi_handshake_greet_again(p2pi_handshake *self, size_t i);
-/** Do this without a pause after the last hello. A welcome then proves that both directions work. */
+/** Ask for another welcome without a pause after the last hello. It proves that both directions work. */
 void p2pi_handshake_probe(p2pi_handshake *self, size_t i);
 /** Returns 1 if such a welcome has arrived since the last probe. */
 int p2pi_handshake_has_answered(const p2pi_handshake *self, size_t i);

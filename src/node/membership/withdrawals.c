@@ -124,7 +124,7 @@ begin_flood(p2pi_withdrawals *self, p2pi_withdrawal withdrawal)
     p2pi_withdrawals_forward(self);
 }
 
-/* A neighbour that withdraws too waits for nobody. */
+/* A neighbour that also withdraws needs no notice. */
 p2pi_change
 p2pi_withdrawals_take(p2pi_withdrawals *self, const p2pi_node_message *message, p2pi_cause *cause)
 {

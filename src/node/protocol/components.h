@@ -153,7 +153,7 @@ struct p2pi_machine {
     } clock;
     struct { /* waits.c */
         p2pi_wait of[P2PI_WAITS], address;
-        p2pi_wait any;    /* for which the node names the remedy */
+        p2pi_wait any;    /* the wait that gets the advice */
         double advise_at; /* earliest time of the next such line */
         int has_named_slowest;
     } waits;

@@ -10,7 +10,7 @@
 
 /** Report the end and the result, once. The node may then still serve its neighbours. */
 void p2pi_ending_report(p2pi_machine *self, p2p_end reason);
-/** Do this, send the bye, and end. */
+/** Report the end, send the bye, and stop all work. */
 void p2pi_ending_finish(p2pi_machine *self, p2p_end reason);
 /** Returns 1 for P2P_OK. Any other status ends the run, with the message in p2p_last_error(). */
 int p2pi_ending_ok(p2pi_machine *self, p2p_status status);

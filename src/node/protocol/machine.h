@@ -59,7 +59,7 @@ p2p_status p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits);
 /**
  * For a site: check the consent of its operator, and open its record. P2P_EINVAL, P2P_EIO, P2P_ENOMEM.
  *
- * @param cause set to that of the error, or to P2PI_NO_CAUSE if the status says as much.
+ * @param cause set to the cause of the error, or to P2PI_NO_CAUSE if the status implies it.
  */
 p2p_status p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause);
 /** Maximum bytes of a valid packet. SIZE_MAX while the node has no engine. */

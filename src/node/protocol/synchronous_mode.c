@@ -125,10 +125,10 @@ is_late(const p2pi_machine *self, size_t i)
 static int
 has_timed_out(p2pi_machine *self, size_t i)
 {
-    /* A neighbour that hears nothing from this node repeats its hello. It is not silent, but its state never comes. */
+    /* A neighbour that receives nothing from this node repeats its hello. It is not silent, but sends no state. */
     if (self->node.edges[i].standing == P2PI_AWAITED && !p2pi_handshake_is_done(self->handshake, i) &&
         self->node.now - self->run.waits_since > p2pi_failure_detector_seconds(self->failure_detector, i))
-        return p2pi_because(1, "it does not hear this node");
+        return p2pi_because(1, "it receives nothing from this node");
     return (is_awaited(self, i) || is_late(self, i)) &&
            p2pi_failure_detector_expired(self->failure_detector, i, waits_since(self, i));
 }

@@ -68,7 +68,7 @@ check_agreement(p2pi_machine *self)
     return P2P_OK;
 }
 
-/* A masked run ends without a site that fails at its end. That site finds nobody when it starts again. */
+/* A masked run ends without a site that fails at its end. After a restart, that site finds no node. */
 static p2p_status
 with_remedy(const p2pi_machine *self, p2p_status status)
 {
