@@ -97,12 +97,22 @@ def test_a_solution_at_zero_is_found(dtype):
     assert node.verdict.outcome == "converged" and abs(points[0]).max() < (1e-4 if dtype == np.float32 else 1e-9)
 
 
-@pytest.mark.parametrize("method", ["acold", "cold-vi"])
-@pytest.mark.parametrize("dtype, start", [(np.float32, 1e6), (np.float64, 1e12)])
+@pytest.mark.parametrize(
+    "method, dtype, start", [("acold", np.float32, 1e6), ("cold-vi", np.float32, 1e6), ("cold-vi", np.float64, 1e12)]
+)
 def test_a_far_start_does_not_loosen_the_verdict(method, dtype, start):
     node = {"smoothness": 0, "game": method == "cold-vi"}
     points, node, _ = run(affine(HESSIANS), np.full(DIM, start, dtype), node, method=method)
     assert node.verdict.outcome == "converged"
+    assert_allclose(points[0], np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), atol=1e-3)
+
+
+def test_a_start_that_costs_too_many_digits_is_not_converged():
+    with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
+        points, node, _ = run(
+            affine(HESSIANS), np.full(DIM, 1e12), {"smoothness": 0}, method="acold", rounds=1000, tolerance="auto"
+        )
+    assert residual(affine(HESSIANS), points[0]) > node.verdict.tolerance
     assert_allclose(points[0], np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), atol=1e-3)
 
 
