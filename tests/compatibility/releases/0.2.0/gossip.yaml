@@ -44,6 +44,10 @@ tolerate: 0
 # rows of each site, as in 2000,600,300, for the weights of tolerate
 rows: ""
 
+# games in which a node owns its entries, which tolerate cannot protect
+# One of refuse|allow.
+own-entries: refuse
+
 # channel model for sums over nodes, as in awgn:power=50
 channel: "none"
 
@@ -73,11 +77,14 @@ state: auto
 # seed of all random numbers. The same seed repeats the run
 seed: 1
 
-# maximum number of rounds
-rounds: 1000
+# maximum number of rounds; auto: 100000 if checks end the run, else 1000
+rounds: auto
 
-# end when a proven bound on f - f* is at most this; auto: at machine precision; 0: never
-tolerance: 0
+# end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number
+tolerance: auto
+
+# further time to wait for late neighbours, before a round continues without them
+patience: "never"
 
 # time without a message after which a neighbour has failed
 # Seconds, or a time with a unit such as 500ms or 2h.
@@ -111,17 +118,17 @@ digest-every: 0
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
 report-every: 10
 
-# NODES:HASH of the description that this one continues; p2popt invite --into sets it
+# NODES:HASH of the description that this one continues; an invitation of further sites sets it
 previous: ""
 
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "wyLXG<n{=9y=%%PQfHV{X!q2KackYDvV8tH6G+qH"
-    signing-key: "*4fM=o3O6N+&w&heqLA6?5DG>xSamutq^%m2Y+pS"
+    key: "xIs2DImsA/vTR<U{USsZLuAkx[ZkmNTv2znXPP(K"
+    signing-key: "6ljS+r^v3SScrVN<qV39Ul}<*bxh5*eU:!<]C9M."
   - endpoint: "tcp://127.0.0.1:5601"
-    key: ")Bny:atY[TZ:onjKSuaga{F]A0ibmpR[q#PG6{LZ"
-    signing-key: "e/W?zy+Nv5]$XjSY/)KmycJI^WqF=f*3GD++O7$P"
+    key: "F%:7<nkz5D?b1/IjkW:RJPtKIc:O=+wa%g+D!FM<"
+    signing-key: "L#kjlWK(sg2B}5GA+6Lyzdcqe4om=ygv*YWLOGcu"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "znUnmc%URvFvOo{CIQ*ZE-[/1ki25ak^1%mzLc+{"
-    signing-key: "+Df5-tv0?3:vw{he&E+erqj/nvmJ/tL-35ZZuKXm"
+    key: "j:rC&nR!KeB:lk+YV*XXB(KKddx[W6ZJ=[enzX20"
+    signing-key: "89DWXA%i0DYLpYp>6LSrgnHTC[3t/G.}}}IM-=+!"

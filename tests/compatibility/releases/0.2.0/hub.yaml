@@ -44,6 +44,10 @@ tolerate: 0
 # rows of each site, as in 2000,600,300, for the weights of tolerate
 rows: ""
 
+# games in which a node owns its entries, which tolerate cannot protect
+# One of refuse|allow.
+own-entries: refuse
+
 # channel model for sums over nodes, as in awgn:power=50
 channel: "none"
 
@@ -73,11 +77,14 @@ state: auto
 # seed of all random numbers. The same seed repeats the run
 seed: 7
 
-# maximum number of rounds
-rounds: 1000
+# maximum number of rounds; auto: 100000 if checks end the run, else 1000
+rounds: auto
 
-# end when a proven bound on f - f* is at most this; auto: at machine precision; 0: never
-tolerance: 0
+# end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number
+tolerance: auto
+
+# further time to wait for late neighbours, before a round continues without them
+patience: "never"
 
 # time without a message after which a neighbour has failed
 # Seconds, or a time with a unit such as 500ms or 2h.
@@ -111,14 +118,14 @@ digest-every: 0
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
 report-every: 10
 
-# NODES:HASH of the description that this one continues; p2popt invite --into sets it
+# NODES:HASH of the description that this one continues; an invitation of further sites sets it
 previous: ""
 
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "2eipKz9Dy&+1NI=.D0yG<X4.51=OdgWn<9O^*gmW"
-    signing-key: "dJ}DWys2+$k(Ljrh$-(4Myg.W6NmUNem@Nba4t&J"
+    key: "{Wb^E*D5t>6w1nY<!dW2RtgZ%x]yaLpIk#]RwyT["
+    signing-key: "x[Hlg@-NQhy0^uW[fKc#K]lZxJ+Ye67*V}{Mfwzt"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "J4/dF:D?wcKtTFt(*Z^Ab@O9@lI^msj*{R8N[pXv"
-    signing-key: "2#Xq^}W!f#F%.gv?6@vbV?Eq&<K=jJ@s$(zj3-MQ"
+    key: "aR].L7R[$WfF[Ej{j:i{<(Mf-m<O5UH3wqMZS!(b"
+    signing-key: "vR^RKc$/elLO{O/&.n?vo>nL+gc(IR0aw<+g7bP%"

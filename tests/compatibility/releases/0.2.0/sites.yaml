@@ -44,6 +44,10 @@ tolerate: 0
 # rows of each site, as in 2000,600,300, for the weights of tolerate
 rows: ""
 
+# games in which a node owns its entries, which tolerate cannot protect
+# One of refuse|allow.
+own-entries: refuse
+
 # channel model for sums over nodes, as in awgn:power=50
 channel: "none"
 
@@ -73,11 +77,14 @@ state: auto
 # seed of all random numbers. The same seed repeats the run
 seed: 1
 
-# maximum number of rounds
-rounds: 200
+# maximum number of rounds; auto: 100000 if checks end the run, else 1000
+rounds: auto
 
-# end when a proven bound on f - f* is at most this; auto: at machine precision; 0: never
+# end at this bound on f - f*, or this relative residual; 0: never, the default if rounds is a number
 tolerance: auto
+
+# further time to wait for late neighbours, before a round continues without them
+patience: "never"
 
 # time without a message after which a neighbour has failed
 # Seconds, or a time with a unit such as 500ms or 2h.
@@ -111,17 +118,17 @@ digest-every: 0
 # rounds between reports, by default a hundredth of all, at most 100; 0: only the last
 report-every: 1
 
-# NODES:HASH of the description that this one continues; p2popt invite --into sets it
+# NODES:HASH of the description that this one continues; an invitation of further sites sets it
 previous: ""
 
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "M!ITUTS>BEav$J@G+rWM4rSzIM4/-6&UFgjmVaJy"
-    signing-key: "xI?(Ni^9[bhWqH>I<:7r1@yxxR:#FZ7#8%x2LPc."
+    key: "(a=<bZT%t3&-+byOc1Trb:<1]<ztNJtnwT!C0XK#"
+    signing-key: "+D^>q.:p>L[N>}{YLgd/}=8dYP:!=Z()H(VMCIQL"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "J):ccZ$6<1JO^m=:=8[JX*S1(Z(]H$Z!25E=Bf$-"
-    signing-key: "qd{C6tR$=5P-=DU*-PT?1MXwv@A}nex/#0[inWTI"
+    key: "6QNTA@EHhv=Ak$gE=K{e[)hipieRFsU8c.s*XpX5"
+    signing-key: "]VlkaUA6(OO)/:[z5Uu=hZ13Z@qO$ghkZeA1*#O3"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "co(PLy?y}AraOYOWY9C:mW%3qGP^nE!4vD)}-}$?"
-    signing-key: "HUpA&f=)T=Ly14JnjJ+9R?h5N(Uv$mfuC]}.pEo*"
+    key: "BVho*9>!JK<dXO2+S@1.Qk4A<Xu(d5dON!XZLaG^"
+    signing-key: "kTqjS1[FYQaFvtD^(AH?5eyHcMJ=feGI@=}z+xBz"
