@@ -46,7 +46,7 @@ p2pi_cause_text(p2pi_cause cause)
         [P2PI_CAUSE_INTERRUPT] = "it was interrupted",
         [P2PI_CAUSE_CONSENT] = "the run needs the consent of its operator",
         [P2PI_CAUSE_CHANGED_TABLE] = "its table has changed, and its operator must decide",
-        [P2PI_CAUSE_CONTENT] = "its table or another file cannot be read; its own error has the details",
+        [P2PI_CAUSE_CONTENT] = "its table cannot be read, or another file is invalid; its own error has the details",
         [P2PI_CAUSE_FILE] = "it cannot use a file or a port, and its disk may be full",
         [P2PI_CAUSE_MISMATCH] = "its table, its checkpoint or its settings do not fit the run",
         [P2PI_CAUSE_MEMORY] = "it has too little memory",
