@@ -117,11 +117,15 @@ def interruptible(start: Callable[[], Any], seconds: float | None = None) -> Any
         except Exception as error:
             result.set_exception(error)
 
+    thread = threading.Thread(target=call, daemon=True)
     try:
-        threading.Thread(target=call, daemon=True).start()
+        thread.start()
     except RuntimeError:  # Python 3.12 starts no thread while the program ends
-        call()
-    return result.result() if concurrent.futures.wait([result], seconds).done else None
+        return start()
+    if not concurrent.futures.wait([result], seconds).done:
+        return None
+    thread.join()
+    return result.result()
 
 
 def launched(handle: Any, interface: str | None) -> tuple[int, Seat]:

@@ -1,8 +1,8 @@
 """Python functions on simulated nodes, and the methods with local steps of a program."""
 
-import threading
-
 import contextlib
+import threading
+import time
 
 import numpy as np
 import pytest
@@ -88,6 +88,18 @@ def test_one_failure_ends_all_functions(other, error):
     threads = threading.active_count()
     with pytest.raises(error):
         p2popt.simulate(3).run(lambda swarm, rank: other(swarm) if rank == 1 else descend(swarm, rank))
+    assert threading.active_count() == threads
+
+
+def test_no_thread_outlasts_a_run(monkeypatch):
+    run, threads = threading.Thread.run, threading.active_count()
+
+    def slow_end(thread):
+        run(thread)
+        time.sleep(0.2 * thread.daemon)
+
+    monkeypatch.setattr(threading.Thread, "run", slow_end)
+    p2popt.simulate(2, rounds=1).run(descend)
     assert threading.active_count() == threads
 
 
