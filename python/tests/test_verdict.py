@@ -127,6 +127,40 @@ def test_a_game_without_a_solution_names_the_layer():
         run(operator, node=node, method="frb:step=0.1", topology="star", rounds=100, tolerance="auto")
 
 
+@pytest.mark.parametrize("dtype", [np.float32, np.float64])
+@pytest.mark.parametrize("unit", [1e-6, 1e6])
+def test_an_entry_with_another_unit_is_solved_too(dtype, unit):
+    units = np.r_[unit, np.ones(DIM - 1)]
+    operator = affine(HESSIANS / units / units[:, None], OFFSETS / units)
+    points, node, _ = run(operator, np.zeros(DIM, dtype), {"smoothness": 0, "game": True}, method="cold-vi")
+    assert node.verdict.outcome == "converged"
+    assert_allclose(points[0] / units, np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), atol=0.03)
+
+
+def test_an_infeasible_linear_program_names_its_entry(caplog):
+    """No x >= 0 has x_0 + x_1 <= -1, so the price x_2 grows without limit."""
+    operator = affine([np.array([[0, 0, 1], [0, 0, 1], [-1, -1, 0]])] * NODES, [np.array([1, 1, -1])] * NODES)
+    node = {"smoothness": 0, "game": True, "lower": 0}
+    with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
+        run(operator, np.zeros(3), node, method="cold-vi", rounds=3000, tolerance="auto")
+    assert "entry 2 of x, counted from 0, is not solved" in caplog.text
+
+
+@pytest.mark.parametrize("dtype", [np.float32, np.float64])
+@pytest.mark.parametrize("noise", [0, 1e-17])
+def test_single_entries_that_tend_to_zero_have_converged(dtype, noise):
+    solution = np.array([1, noise, 2, 0, 3, 0])
+    points, node, _ = run(lambda x, *_: np.linspace(0.2, 3, DIM) * (x - solution), np.ones(DIM, dtype))
+    assert node.verdict.outcome == "converged" and node.round < 1500
+    assert_allclose(points[0], solution, atol=1e-3)
+
+
+@pytest.mark.parametrize("method", ["opapc", "msda"])
+def test_a_method_that_needs_mu_gets_an_estimate(method, caplog):
+    assert run(affine(HESSIANS), method=method)[1].verdict.outcome == "converged"
+    assert "which include estimates" in caplog.text
+
+
 def test_a_limit_of_rounds_that_comes_first_is_reported():
     with pytest.warns(p2popt.ToleranceWarning, match="after 30 rounds, not converged: relative residual"):
         _, node, _ = run(affine(HESSIANS), rounds=30, tolerance="auto")

@@ -178,13 +178,16 @@ p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bou
     bound->goal = fmax(bound->goal, floor);
 }
 
-/* The rounding errors of a method add up, so its gradient may stall with a third of its digits above the floor. */
+/*
+ * The rounding errors of a method add up, so its gradient may stall with a third of its digits above the floor.
+ * With a huge condition number, that floor is no solution.
+ */
 int
 p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound)
 {
     const double margin = 1 / cbrt(unit_roundoff(problem->type));
 
-    return bound->error <= bound->floor * margin * margin;
+    return bound->error <= bound->floor * margin * margin && !(bound->error > 1e-4 * bound->size);
 }
 
 p2p_status
@@ -194,7 +197,7 @@ p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view
     double norm = p2p_vec_norm2(g);
     p2p_status st = P2P_OK;
 
-    *out = (p2pi_bound){ .error = e->spread, .limit = INFINITY, .floor = floor, .goal = floor };
+    *out = (p2pi_bound){ .error = e->spread, .limit = INFINITY, .floor = floor, .goal = floor, .size = INFINITY };
     if (problem->flags & P2P_PROBLEM_ZERO)
         return P2P_OK;
     if (isfinite(e->value))
@@ -203,6 +206,7 @@ p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *e, p2p_view
         st = proximal_norm(problem, x, g, e, work, &norm);
     norm += e->rounding / e->weight;
     out->error = norm * norm / (2 * mu);
+    out->size = (e->smoothness * pow(p2p_vec_norm2(x), 2) + fmax(fabs(e->value), 0)) / e->weight;
     out->limit = mu * e->radius * e->radius / 8;
     return st;
 }

@@ -28,6 +28,7 @@ typedef struct {
     double limit; /* `error` is a bound only if it is at most this */
     double floor; /* the error that the rounding of x and of the gradients alone would give */
     double goal;  /* machine precision: the rounding error of f. For an average, it is the floor */
+    double size;  /* of the terms of f: |f| + L |x|^2. Infinite for an average, and if L is unknown */
 } p2pi_bound;
 
 /** Compute the evidence of one node from its gradient g at x. `own` is its iterate. Errors of the problem. */

@@ -316,10 +316,7 @@ affine_game_open(p2p_problem *self)
     if (self->data == NULL)
         return p2p_fail(P2P_EINVAL, "needs a data set with the rows of M and q");
     self->flags |= P2P_PROBLEM_GAME;
-    snprintf(notice, sizeof notice, "the file has F(x) = M x + q for %zu variables, with q in its last column%s", dim,
-             s->param.players.s[0] == '\0' && dim > 1
-                 ? "; if their units differ, the verdict needs the option players"
-                 : "");
+    snprintf(notice, sizeof notice, "the file has F(x) = M x + q for %zu variables, with q in its last column", dim);
     if ((st = check_rows(self, dim)) != P2P_OK ||
         (st = read_matrix(self, dim, self->data->own || self->data->total > dim)) != P2P_OK ||
         (st = add_players(self, s->param.players.s, dim)) != P2P_OK || (st = name_entries(self, dim)) != P2P_OK ||

@@ -39,6 +39,33 @@ p2pi_residual_blocks(const p2p_problem *problem)
     return problem->layer_count;
 }
 
+static int
+is_separable(const p2p_problem *problem, size_t block)
+{
+    const p2pi_domain *domain = &problem->domain;
+
+    return problem->user.prox == NULL &&
+           (domain->count == 0 || p2pi_prox_is_separable(&domain->parts[domain->count > 1 ? block : 0].prox));
+}
+
+/* By chance, the least S_k of d entries is d times below the others. */
+static double
+margin_of(const p2p_problem *problem)
+{
+    return 30 * (double)problem->dim;
+}
+
+size_t
+p2pi_residual_scales(const p2p_problem *problem)
+{
+    if (margin_of(problem) * p2pi_residual_goal(problem) >= 1)
+        return 0;
+    for (size_t b = 0; b < p2pi_residual_blocks(problem); b++)
+        if (is_separable(problem, b))
+            return problem->dim;
+    return 0;
+}
+
 static size_t
 offset_of(const p2p_problem *problem, size_t block)
 {
@@ -95,18 +122,38 @@ p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest)
     }
 }
 
-/* ---- the probe */
+int
+p2pi_residual_drop_small(const p2p_problem *problem, p2p_vec x, double share)
+{
+    int has_changed = 0;
+
+    for (size_t b = 0; b < p2pi_residual_blocks(problem); b++) {
+        const double small = is_separable(problem, b) ? share * rms_of(problem, b, p2p_view_of(x)) : 0;
+
+        for (size_t k = offset_of(problem, b), end = offset_of(problem, b + 1); k < end; k++) {
+            const double size = fabs(p2p_vec_get(p2p_view_of(x), k));
+
+            if (size > 0 && size < small) {
+                p2p_vec_set(x, k, 0);
+                has_changed = 1;
+            }
+        }
+    }
+    return has_changed;
+}
+
+/* ---- the probes */
 
 p2p_status
-p2pi_residual_probe(p2p_problem *problem, p2p_view x, p2p_vec y)
+p2pi_residual_probe(p2p_problem *problem, p2p_view x, int for_entries, p2p_vec y)
 {
     for (size_t b = 0; b < p2pi_residual_blocks(problem); b++) {
         const double size = rms_of(problem, b, x);
 
         for (size_t k = offset_of(problem, b), end = offset_of(problem, b + 1); k < end; k++) {
-            const double s = (k % 2 ? -1 : 1) * (1 + sin((double)k * (double)k) / 2);
+            const double s = (k % 2 ? -1 : 1) * (1 + sin((double)k * (double)k) / 2), x_k = p2p_vec_get(x, k);
 
-            p2p_vec_set(y, k, p2p_vec_get(x, k) + probe_length * size * s);
+            p2p_vec_set(y, k, x_k + probe_length * (for_entries ? x_k : size) * s);
         }
     }
     return p2p_problem_prox(problem, FLT_MIN, y);
@@ -123,7 +170,19 @@ p2pi_residual_add(const p2p_problem *problem, p2p_view at_x, p2p_view at_probe, 
     }
 }
 
-/* ---- the residual */
+void
+p2pi_residual_raise(p2p_view at_x, p2p_view at_probe, p2pi_entry_scale *scales)
+{
+    for (size_t k = 0; k < at_x.dim; k++) {
+        const double f = p2p_vec_get(at_x, k), slope = fabs(p2p_vec_get(at_probe, k) - f) / probe_length;
+        const double size = fabs(f) + (isfinite(slope) ? slope : 0);
+
+        if (size > 0 && isfinite(size) && ilogb(size) >= scales[k])
+            scales[k] = (p2pi_entry_scale)(ilogb(size) + 1);
+    }
+}
+
+/* ---- the residuals */
 
 /* Returns G. Its lower limit keeps the rounding errors of the F_i well below the goal. */
 static double
@@ -176,9 +235,33 @@ apply_prox(p2p_problem *problem, size_t block, double step, p2p_vec y)
     return P2P_OK;
 }
 
+/* Returns the part of F_k that the prox does not cancel. y_k: after the step, which rounding may have absorbed. */
+static double
+free_part(const precision *p, double x_k, double g_k, double y_k, double step)
+{
+    return step * fabs(g_k) <= p->roundoff * fabs(x_k) ? fabs(g_k) : fabs(x_k - y_k) / step;
+}
+
+/* If both x_k and F_k vanish beside their block, they may be rounding errors. */
+static void
+test_entries(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, p2p_view y, double step, double slope,
+             const p2pi_entry_scale *scales, p2pi_largest_residual *largest)
+{
+    const precision *p = precision_of(problem);
+    const double small = p2pi_residual_goal(problem) * rms_of(problem, block, x), noise = 8 * p->roundoff * slope;
+
+    for (size_t k = offset_of(problem, block), end = offset_of(problem, block + 1); k < end; k++) {
+        const double x_k = p2p_vec_get(x, k), f = free_part(p, x_k, p2p_vec_get(g, k), p2p_vec_get(y, k), step);
+        const double r = fmin(1, ldexp(f, -scales[k])) / margin_of(problem);
+
+        if (r > largest->value && (fabs(x_k) > small || f > noise))
+            *largest = (p2pi_largest_residual){ r, block, k };
+    }
+}
+
 p2p_status
-p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_sums *sums, double weight,
-                 p2p_vec work, p2pi_residual *out)
+p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_sums *sums,
+                 const p2pi_entry_scale *scales, double weight, p2p_vec work, p2pi_residual *out)
 {
     const size_t blocks = p2pi_residual_blocks(problem);
     const int is_origin = p2p_vec_norm2(x) == 0;
@@ -205,8 +288,10 @@ p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_
             moved = INFINITY;
         else
             moved = size > 0 ? moved / size : moved > 0;
-        if (moved > out->residual)
-            *out = (p2pi_residual){ moved, b };
+        if (moved > out->of_blocks.value)
+            out->of_blocks = (p2pi_largest_residual){ moved, b, 0 };
+        if (scales != NULL && size == own && is_separable(problem, b))
+            test_entries(problem, b, x, g, p2p_view_of(work), step, slope, scales, &out->of_entries);
     }
     return P2P_OK;
 }

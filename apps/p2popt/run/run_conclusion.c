@@ -61,7 +61,7 @@ write_results(local_run *run, const run_outcome *o, double *x)
 static void
 explain_slowness(const local_run *run, const run_outcome *o, const double *x)
 {
-    const int far = run_reached(o) < 0 && o->last.round >= 1000 && o->last.gap > 1e-3 * fabs(o->optimum) + 1e-9;
+    const int far = run_reached(o) < 0 && o->last.round >= 1000 && run_is_far(o);
     slow_run slow = { .swarm = run->swarm,
                       .data = p2p_objective_shard(run->objective, 0),
                       .x = x,
@@ -106,6 +106,17 @@ shares_of(const local_run *run)
     return shares;
 }
 
+static double
+value_at_origin(p2p_objective *objective)
+{
+    double *x = calloc(p2p_objective_dim(objective), sizeof *x), value;
+
+    if (x == NULL || isnan(p2p_objective_optimum(objective)) || p2p_objective_value(objective, x, &value) != P2P_OK)
+        value = NAN;
+    free(x);
+    return value;
+}
+
 static run_outcome
 outcome_of(const local_run *run, double seconds)
 {
@@ -121,6 +132,7 @@ outcome_of(const local_run *run, double seconds)
                             .shares = shares_of(run),
                             .optimum = p2p_objective_optimum(run->objective),
                             .seconds = seconds,
+                            .at_origin = value_at_origin(run->objective),
                             .measure = p2p_objective_gap_kind(run->objective),
                             .work = run->work,
                             .waits = run->waits,

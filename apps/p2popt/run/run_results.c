@@ -34,12 +34,21 @@ rounding_of(const run_outcome *o)
 }
 
 int
+run_is_far(const run_outcome *o)
+{
+    return o->last.gap > 1e-3 * fabs(o->optimum) + 1e-6 * fabs(o->at_origin);
+}
+
+int
 run_reached(const run_outcome *o)
 {
     const p2p_verdict *verdict = &o->last.verdict;
     double tolerance = tolerance_of(o);
 
-    if (o->end == P2P_END_TOLERANCE && (tolerance <= 0 || verdict->measure == P2P_MEASURE_RESIDUAL))
+    /* A residual is no bound, so the known optimum can refute it. */
+    if (o->end == P2P_END_TOLERANCE && verdict->measure == P2P_MEASURE_RESIDUAL)
+        return o->measure != P2P_GAP_SUBOPTIMALITY || o->last.gap <= tolerance || !run_is_far(o);
+    if (o->end == P2P_END_TOLERANCE && tolerance <= 0)
         return 1;
     if (tolerance <= 0)
         return verdict->outcome == P2P_NOT_CONVERGED ? 0 : -1;
@@ -293,7 +302,12 @@ print_verdict(const run_outcome *o)
     const p2p_verdict verdict = verdict_of(o);
 
     print_error(o, &verdict);
-    if (verdict.measure == P2P_MEASURE_RESIDUAL)
+    if (verdict.measure == P2P_MEASURE_RESIDUAL && o->end == P2P_END_TOLERANCE && verdict.outcome != P2P_CONVERGED)
+        terminal_line(stdout,
+                      "the nodes have stopped at the relative residual %.3g, which is too large for this problem. "
+                      "Try a smaller --tolerance, with --dtype f64",
+                      verdict.figure);
+    else if (verdict.measure == P2P_MEASURE_RESIDUAL)
         terminal_line(stdout, "%s", p2p_verdict_text(&verdict).s);
     else if (tolerance_of(o) > 0)
         printf("tolerance %.3g, ", tolerance_of(o));

@@ -23,6 +23,7 @@ typedef struct {
     const char *output;                 /* NULL: none */
     size_t nodes, dim, lost;
     double optimum, seconds;                      /* NaN: unknown; wall clock */
+    double at_origin;                             /* f(0), which shows the size of f; NaN: unknown */
     double accuracy;                              /* of the solution, over all samples; NaN: no classes */
     double validation_value, validation_accuracy; /* over samples held out; NaN: none */
     run_fit fit;
@@ -38,6 +39,8 @@ typedef struct {
     const char *choice; /* result and reason of --method auto; "": the user has named the method */
 } run_outcome;
 
+/** Returns 1 if the optimum is known, and the result has neither three digits of f* nor six digits of f(0). */
+int run_is_far(const run_outcome *outcome);
 /** 1 or 0; -1 if there is no tolerance. */
 int run_reached(const run_outcome *outcome);
 

@@ -3,8 +3,8 @@
  * sums, and the figure that follows from them. It is a bound (problem/bound.h) if the sums prove a curvature, else
  * a relative residual (problem/residual.h).
  *
- * The terms take up to three gradients: at the point, at the probe of the residual, and at the point again. Only the first
- * check of a program needs the third one. It shows whether the gradients are random, as with minibatches.
+ * The terms take up to four gradients: at the point, at the two probes of the residual, and at the point again. Only the
+ * first check of a program needs the last one. It shows whether the gradients are random, as with minibatches.
  */
 #ifndef P2PI_CHECK_SUMS_H
 #define P2PI_CHECK_SUMS_H
@@ -14,7 +14,13 @@
 
 #include <p2popt/verdict.h>
 
-typedef enum { P2PI_NEEDS_NOTHING, P2PI_NEEDS_POINT, P2PI_NEEDS_PROBE, P2PI_NEEDS_REPEAT } p2pi_check_need;
+typedef enum {
+    P2PI_NEEDS_NOTHING,
+    P2PI_NEEDS_POINT,
+    P2PI_NEEDS_PROBE,
+    P2PI_NEEDS_SCALES,
+    P2PI_NEEDS_REPEAT
+} p2pi_check_need;
 
 /** The owner provides the memory. The vectors have the shape of the iterate. */
 typedef struct {
@@ -22,9 +28,10 @@ typedef struct {
     p2p_vec point, sum; /* sum: of the gradients */
     p2pi_evidence *evidence;
     p2pi_block_sums *blocks;
+    p2pi_entry_scale *scales;
     p2p_vec own, work; /* the gradient of this node; scratch within one call */
     p2pi_check_need need;
-    int must_repeat, is_random;
+    int needs_scales, must_repeat, is_random;
 } p2pi_check_sums;
 
 /** What a check has found, as the leader sends it. */
@@ -34,7 +41,13 @@ typedef struct {
     double duality_gap; /* NaN: there is none */
     uint32_t measure;   /* a p2p_measure */
     uint32_t block;     /* with the largest residual */
+    uint64_t unsolved;  /* 1 + the entry whose residual has given the figure; 0: none */
 } p2pi_findings;
+
+/** Returns the number of scales that belong to sums with this evidence. Sums with a bound have none. */
+size_t p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence);
+/** Returns the residual that ends a run with this tolerance. NaN: auto. */
+double p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance);
 
 /** Set the sums to 0. The point must be set. */
 void p2pi_check_sums_begin(p2pi_check_sums *self);
@@ -45,9 +58,11 @@ p2p_status p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iter
 
 /**
  * Evaluate complete sums, and overwrite them. `applied` is the figure to which the tolerance applies. If this is a bound
- * that does not hold yet, `found` has the residual. *first: the first bound of the run, or 0; it is set by that
- * bound. Errors of the prox.
+ * that does not hold yet, `found` has the residual. If the blocks meet the tolerance and an entry does not, `found` has
+ * the residual of that entry. *first is 0 until the first bound of the run sets it, to at most the size of f.
+ * Errors of the prox.
  */
-p2p_status p2pi_check_sums_evaluate(p2pi_check_sums *self, double *first, p2pi_bound *applied, p2pi_findings *found);
+p2p_status p2pi_check_sums_evaluate(p2pi_check_sums *self, double tolerance, double *first, p2pi_bound *applied,
+                                    p2pi_findings *found);
 
 #endif

@@ -24,7 +24,7 @@ typedef struct {
 
 static const uint32_t PRECISE = UINT32_C(1) << 31, LAST = UINT32_C(1) << 30;
 
-/* The payload of a CHECK message. In all waves except SCHEDULE, a vector follows. GRADIENTS also has the blocks. */
+/* The payload of a CHECK message. In all waves except SCHEDULE, a vector follows. GRADIENTS adds blocks and scales. */
 typedef struct {
     uint32_t wave, nodes; /* nodes: number of terms of the sum */
     uint64_t sent;
@@ -45,6 +45,7 @@ typedef struct {
     uint32_t wave, unsent; /* the last wave that has reached this node; the wave to send in the next hop */
     uint32_t adding;       /* the sum of this wave is not complete */
     uint32_t has_point;    /* the point is that of schedule.bound */
+    uint64_t is_trial;     /* the leader has set small entries of the point to 0 */
     uint64_t hops, copied; /* hops so far; hops before the iterate was copied */
     double bound, nodes;   /* for reports */
     double first;          /* bound of the run; 0: none yet */
@@ -97,11 +98,24 @@ block_bytes(const p2pi_optimality *self)
     return p2pi_residual_blocks(self->problem) * sizeof(p2pi_block_sums);
 }
 
+static size_t
+scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidence)
+{
+    return p2pi_check_sums_scales(&self->sums, evidence) * sizeof(p2pi_entry_scale);
+}
+
+static size_t
+most_scale_bytes(const p2pi_optimality *self)
+{
+    return scale_bytes(self, &(p2pi_evidence){ 0 });
+}
+
 void *
 p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes)
 {
     *bytes = sizeof(state) + p2pi_residual_blocks(self->problem) * sizeof *self->largest + block_bytes(self) +
-             2 * vector_bytes(self) + self->local.x.dim * sizeof(double) + self->node->near.degree;
+             2 * vector_bytes(self) + self->local.x.dim * sizeof(double) + most_scale_bytes(self) +
+             self->node->near.degree;
     return self->s;
 }
 
@@ -116,8 +130,8 @@ divide_memory(p2pi_optimality *self)
     self->point.data = sums->blocks + blocks;
     self->sum.data = (uint8_t *)self->point.data + vector_bytes(self);
     self->local.x.data = (uint8_t *)self->sum.data + vector_bytes(self);
-    self->role = (uint8_t *)self->local.x.data + self->local.x.dim * sizeof(double);
-    sums->problem = self->problem;
+    sums->scales = (void *)((uint8_t *)self->local.x.data + self->local.x.dim * sizeof(double));
+    self->role = (uint8_t *)sums->scales + most_scale_bytes(self);
     sums->point = self->point;
     sums->sum = self->sum;
     sums->work = self->work;
@@ -128,9 +142,9 @@ p2pi_optimality *
 p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem, unsigned flags)
 {
     const p2p_vec shape = { NULL, node->dim, node->type };
-    p2pi_optimality *self =
-        P2PI_COMPONENT(p2pi_optimality, node, .outbox = outbox, .problem = problem, .point = shape, .sum = shape,
-                       .work = shape, .gradient = shape, .sums.own = shape, .flags = flags, .met_for = NAN);
+    p2pi_optimality *self = P2PI_COMPONENT(
+        p2pi_optimality, node, .outbox = outbox, .problem = problem, .point = shape, .sum = shape, .work = shape,
+        .gradient = shape, .sums.own = shape, .sums.problem = problem, .flags = flags, .met_for = NAN);
     const p2p_local_vt *local = p2p_local_table(problem);
     size_t bytes;
 
@@ -180,26 +194,35 @@ time_of(const p2pi_optimality *self, size_t hop)
 }
 
 static size_t
-bytes_of(const p2pi_optimality *self, uint32_t wave)
+bytes_of(const p2pi_optimality *self, const payload *m)
 {
-    return sizeof(payload) + (wave != SCHEDULE ? vector_bytes(self) : 0) +
-           (wave == GRADIENTS ? block_bytes(self) : 0);
+    return sizeof *m + (m->wave != SCHEDULE ? vector_bytes(self) : 0) +
+           (m->wave == GRADIENTS ? block_bytes(self) + scale_bytes(self, &m->evidence) : 0);
+}
+
+/* Returns the place of the blocks in a packet of the wave GRADIENTS. The scales follow them. */
+static size_t
+blocks_at(const p2pi_optimality *self)
+{
+    return P2PI_HEADER_BYTES + sizeof(payload) + vector_bytes(self);
 }
 
 static void
 send_to(p2pi_optimality *self, size_t i, const payload *m)
 {
     const size_t bytes = m->wave == SCHEDULE ? 0 : vector_bytes(self);
-    const p2pi_header header =
-        p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, bytes_of(self, m->wave));
+    const p2pi_header header = p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, bytes_of(self, m));
     p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &header, NULL);
 
     if (packet == NULL)
         return;
     memcpy(packet->bytes + P2PI_HEADER_BYTES, m, sizeof *m);
     memcpy(packet->bytes + P2PI_HEADER_BYTES + sizeof *m, (m->wave == POINT ? self->point : self->sum).data, bytes);
-    if (m->wave == GRADIENTS)
-        memcpy(packet->bytes + P2PI_HEADER_BYTES + sizeof *m + bytes, self->sums.blocks, block_bytes(self));
+    if (m->wave == GRADIENTS) {
+        memcpy(packet->bytes + blocks_at(self), self->sums.blocks, block_bytes(self));
+        memcpy(packet->bytes + blocks_at(self) + block_bytes(self), self->sums.scales,
+               scale_bytes(self, &m->evidence));
+    }
     p2pi_outbox_send(self->outbox, i, packet);
 }
 
@@ -234,7 +257,7 @@ unpack(p2pi_optimality *self, const p2pi_packet *packet)
     payload m;
 
     memcpy(&m, packet->bytes + P2PI_HEADER_BYTES, sizeof m);
-    if (packet->len > at)
+    if (packet->len >= at + vector_bytes(self))
         memcpy(self->work.data, packet->bytes + at, vector_bytes(self));
     return m;
 }
@@ -245,7 +268,7 @@ block_in(const p2pi_optimality *self, const p2pi_packet *packet, size_t block)
 {
     p2pi_block_sums sums;
 
-    memcpy(&sums, packet->bytes + packet->len - block_bytes(self) + block * sizeof sums, sizeof sums);
+    memcpy(&sums, packet->bytes + blocks_at(self) + block * sizeof sums, sizeof sums);
     return sums;
 }
 
@@ -268,27 +291,28 @@ is_in_range(const p2pi_optimality *self, const payload *m, const p2pi_packet *pa
     const size_t n = p2p_swarm_size(self->node->swarm);
     const p2pi_findings *f = &m->findings;
 
-    if (m->wave < SCHEDULE || m->wave > GRADIENTS || packet->len != P2PI_HEADER_BYTES + bytes_of(self, m->wave) ||
-        m->schedule.made >= m->sent || m->schedule.bound < 0 || m->schedule.nodes > n || m->schedule.leader >= n ||
-        m->schedule.parent >= n || m->nodes > n)
+    if (m->wave < SCHEDULE || m->wave > GRADIENTS || m->schedule.made >= m->sent || m->schedule.bound < 0 ||
+        m->schedule.nodes > n || m->schedule.leader >= n || m->schedule.parent >= n || m->nodes > n)
         return 0;
     if (m->wave != SCHEDULE)
         return has_valid_sums(self, m, packet);
-    return !(f->figure < 0) && f->measure <= P2P_MEASURE_RESIDUAL && f->block < p2pi_residual_blocks(self->problem);
+    return !(f->figure < 0) && f->measure <= P2P_MEASURE_RESIDUAL && f->block < p2pi_residual_blocks(self->problem) &&
+           f->unsolved <= self->node->dim;
 }
 
 p2pi_change
 p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
 {
-    const size_t len = message->header.payload, full = bytes_of(self, POINT);
+    const size_t len = message->header.payload;
     p2pi_packet **kept = self->of[message->from].kept;
     const int overflows = kept[0] != NULL && kept[1] != NULL;
     payload m;
 
-    if (len != sizeof m && len != full && len != bytes_of(self, GRADIENTS))
-        return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected %zu, %zu or %zu", len, sizeof m, full,
-                            bytes_of(self, GRADIENTS));
+    if (len < sizeof m)
+        return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected at least %zu", len, sizeof m);
     m = unpack(self, message->packet);
+    if (len != bytes_of(self, &m))
+        return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected %zu", len, bytes_of(self, &m));
     if (!is_in_range(self, &m, message->packet))
         return p2pi_because(P2PI_INVALID, "check with a number that is out of range");
     if (kept[0] != NULL) {
@@ -459,10 +483,10 @@ static p2p_status
 find_figure(p2pi_optimality *self, p2pi_bound *applied, p2pi_findings *found)
 {
     if (self->local.x.dim == 0)
-        return p2pi_check_sums_evaluate(&self->sums, &self->s->first, applied, found);
+        return p2pi_check_sums_evaluate(&self->sums, self->node->values->tolerance, &self->s->first, applied, found);
     *applied = p2pi_local_bound(&self->s->evidence);
     *found = (p2pi_findings){ applied->error, applied->goal, NAN,
-                              isnan(applied->error) ? P2P_MEASURE_NONE : P2P_MEASURE_RESIDUAL, 0 };
+                              .measure = isnan(applied->error) ? P2P_MEASURE_NONE : P2P_MEASURE_RESIDUAL };
     return check_budgets(self);
 }
 
@@ -491,7 +515,10 @@ conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
     double delay;
     int met;
 
-    p2pi_check_record(&s->history, (double)s->copied, b.error, goal);
+    if (!s->is_trial)
+        p2pi_check_record(&s->history, (double)s->copied, b.error, goal);
+    if (found.unsolved > 0)
+        b.error = NAN;
     met = b.error <= goal || (automatic && b.error <= b.limit && p2pi_check_has_stalled(&s->history) &&
                               p2pi_bound_is_near_floor(self->problem, &b));
     self->met_for = met && !is_complete ? self->node->graph.changed_at : NAN;
@@ -499,6 +526,10 @@ conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
     if (st != P2P_OK || !is_complete || self->loaded) {
         lead_without_result(self, now, delay);
         return st;
+    }
+    if (s->is_trial && !met) { /* the figure of a changed point says nothing about the run */
+        lead_without_result(self, now, gives_up(self, delay) ? 0 : delay);
+        return P2P_OK;
     }
     if (met)
         found.goal = fmax(found.goal, b.error);
@@ -578,6 +609,7 @@ take_mean(p2pi_optimality *self, p2p_view x)
 {
     p2p_status st;
 
+    self->s->is_trial = 0;
     if (self->repeats) {
         p2p_vec_copy(self->sum, p2p_view_of(self->point));
         return evaluate(self, p2p_view_of(self->sum), x);
@@ -585,6 +617,9 @@ take_mean(p2pi_optimality *self, p2p_view x)
     p2p_vec_scale(self->sum, 1 / (double)self->s->terms);
     if (self->s->found.measure != P2P_MEASURE_BOUND && self->local.x.dim == 0)
         p2pi_residual_try_zero(self->problem, self->sum, self->largest);
+    if (self->s->findings.unsolved > 0)
+        self->s->is_trial = (uint64_t)p2pi_residual_drop_small(
+            self->problem, self->sum, p2pi_check_sums_goal(&self->sums, self->node->values->tolerance));
     st = p2p_problem_prox(self->problem, FLT_MIN, self->sum);
     return st == P2P_OK ? evaluate(self, p2p_view_of(self->sum), x) : st;
 }
@@ -592,8 +627,17 @@ take_mean(p2pi_optimality *self, p2p_view x)
 /* ---- hops and rounds */
 
 static void
-add_blocks(p2pi_optimality *self, const p2pi_packet *packet)
+add_blocks(p2pi_optimality *self, const payload *m, const p2pi_packet *packet)
 {
+    const uint8_t *scales = packet->bytes + blocks_at(self) + block_bytes(self);
+
+    for (size_t k = 0, count = p2pi_check_sums_scales(&self->sums, &m->evidence); k < count; k++) {
+        p2pi_entry_scale scale;
+
+        memcpy(&scale, scales + k * sizeof scale, sizeof scale);
+        if (scale > self->sums.scales[k])
+            self->sums.scales[k] = scale;
+    }
     for (size_t b = 0; b < p2pi_residual_blocks(self->problem); b++) {
         self->sums.blocks[b].gradient += block_in(self, packet, b).gradient;
         self->sums.blocks[b].change += block_in(self, packet, b).change;
@@ -619,7 +663,7 @@ apply(p2pi_optimality *self, size_t i, const payload *m, const p2pi_packet *pack
         p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
         p2pi_evidence_add(&s->evidence, &m->evidence, p2p_view_of(self->sum));
         if (m->wave == GRADIENTS)
-            add_blocks(self, packet);
+            add_blocks(self, m, packet);
     }
     return P2P_OK;
 }

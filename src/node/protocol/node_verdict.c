@@ -198,7 +198,7 @@ p2pi_verdict_of(const p2pi_machine *self)
     if (self->engine == NULL || !p2pi_engine_traits_of(self->engine)->concludes)
         return p2pi_optimality_verdict(self->optimality);
     c = p2pi_engine_conclusion(self->engine);
-    found = (p2pi_findings){ c.bound, NAN, NAN, isnan(c.bound) ? P2P_MEASURE_NONE : P2P_MEASURE_BOUND, 0 };
+    found = (p2pi_findings){ c.bound, NAN, NAN, .measure = isnan(c.bound) ? P2P_MEASURE_NONE : P2P_MEASURE_BOUND };
     if (meets_tolerance(self, &c) && includes_enough(self, &c))
         return (
             p2pi_verdict){ c.bound, c.nodes, P2P_END_TOLERANCE, c.value, p2pi_engine_iterate(self->engine), found };
@@ -252,10 +252,24 @@ p2pi_verdict_start(p2pi_machine *self)
     self->rule.start_digest = digest_of(p2pi_engine_iterate(self->engine));
 }
 
+static void
+log_unsolved_entry(const p2pi_machine *self)
+{
+    const uint64_t unsolved = p2pi_optimality_verdict(self->optimality).found.unsolved;
+
+    if (unsolved > 0)
+        p2pi_node_log(&self->node, p2pi_tree_is_root(&self->node) ? 1 : 2,
+                      "entry %zu of x, counted from 0, is not solved, although larger entries are: the problem may "
+                      "have no solution, or "
+                      "its entries need similar sizes",
+                      (size_t)unsolved - 1);
+}
+
 /* The rows of one site may prefer the start to a good model, so only a model that has not moved causes a warning. */
 void
 p2pi_verdict_finish(p2pi_machine *self)
 {
+    log_unsolved_entry(self);
     if (self->rule.start_digest == 0 || self->end.reason != P2P_END_ROUNDS)
         return;
     self->rule.no_better = digest_of(p2pi_engine_iterate(self->engine)) == self->rule.start_digest;
