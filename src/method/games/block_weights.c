@@ -21,6 +21,7 @@ p2pi_weights_start(p2pi_weights *self, p2p_context *m)
     p2p_problem_blocks(m->problem, self->ends);
     if ((st = p2p_vector(m, "size", P2P_OWN, self->count, &self->size)) != P2P_OK ||
         (st = p2p_vector(m, "largest", P2P_OWN, self->count, &self->largest)) != P2P_OK ||
+        (st = p2p_vector(m, "change", P2P_OWN, self->count, &self->change)) != P2P_OK ||
         (st = p2p_vector(m, "turns", P2P_OWN, self->count, &self->turns)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->root)) != P2P_OK)
         return st;
@@ -70,13 +71,16 @@ p2pi_weights_probe(const p2pi_weights *self, p2p_context *m, p2p_vec point)
 
         for (uint32_t word; k < self->ends[b]; k++) {
             p2p_random_words(&draw, 1, &word);
-            p2p_vec_set(point, k, p2p_vec_get(x, k) + (word & 1 ? length : -length));
+            p2p_vec_set(point, k, p2p_vec_get(x, k) + (word & 1 ? length : -length) * (0.5 + ldexp(word, -32)));
         }
     }
     return p2p_prox(m, FLT_MIN, point);
 }
 
-/* If the operators do not change in a block, their size stands for G. */
+/*
+ * The terms of a short block can cancel in one probe, so G is the larger change of the last two probes.
+ * If the operators do not change in a block, their size stands for G.
+ */
 void
 p2pi_weights_measure(p2pi_weights *self, p2p_context *m, p2p_view at_x, p2p_view at_probe, p2p_vec measured)
 {
@@ -85,11 +89,13 @@ p2pi_weights_measure(p2pi_weights *self, p2p_context *m, p2p_view at_x, p2p_view
         const double size = rms(self, p2p_view_of(m->x), b), largest = largest_size(self, size, b);
         const double f = rms(self, at_x, b);
         const double change = without_rounding(rms(self, p2p_view_of(self->work), b), f, at_x.type);
+        const double larger = fmax(change, p2p_vec_get(p2p_view_of(self->change), b));
 
+        p2p_vec_set(self->change, b, change);
         p2p_vec_set(self->size, b, size);
         p2p_vec_set(self->largest, b, largest);
         p2p_vec_set(measured, b, p2pi_note_of(fmax(size, FLOOR * largest)));
-        p2p_vec_set(measured, self->count + b, p2pi_note_of_either(change / PROBE, f));
+        p2p_vec_set(measured, self->count + b, p2pi_note_of_either(larger / PROBE, f));
     }
 }
 

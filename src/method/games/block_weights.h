@@ -14,6 +14,7 @@
 typedef struct {
     size_t count, *ends;
     p2p_vec size, largest; /* of each block: |x| at the last probe, and its fading maximum */
+    p2p_vec change;        /* of F_i at the last probe */
     p2p_vec turns;         /* how often the weight has changed its direction, with the sign of the last change */
     p2p_vec root;          /* sqrt(w) for each entry */
     p2p_vec work;
@@ -21,7 +22,7 @@ typedef struct {
 
 p2p_status p2pi_weights_start(p2pi_weights *self, p2p_context *m);
 
-/** point = x, moved by a small fraction of X with random signs. */
+/** point = x, moved by a small fraction of X in a random direction. */
 p2p_status p2pi_weights_probe(const p2pi_weights *self, p2p_context *m, p2p_vec point);
 /** Write the notes of X and then of G, from F_i at x and at the probe. */
 void p2pi_weights_measure(p2pi_weights *self, p2p_context *m, p2p_view at_x, p2p_view at_probe, p2p_vec measured);
