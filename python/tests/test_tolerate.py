@@ -59,9 +59,13 @@ def test_similar_operators_are_protected_and_an_invented_entry_ends_only_its_sen
     assert abs(play(similar(attack, smoothness=1.1), 7, rounds=400) - [3, -2, 0]).max() < 0.05
 
 
-def test_a_game_needs_its_constant_or_a_step():
-    with pytest.raises(p2popt.Error, match="give a step"):
-        play(similar(), 7)
+@pytest.mark.parametrize("attack", [None, lambda g: -1e6 * g])
+def test_a_liar_cannot_falsify_the_estimate_of_the_constant(attack, caplog):
+    assert abs(play(similar(attack), 7, rounds=600) - [3, -2, 0]).max() < 0.05
+    assert "uses the estimate L = 1.53" in caplog.text
+
+
+def test_the_advice_for_a_game_is_accepted():
     with pytest.raises(p2popt.NotSupported, match="cannot protect .*; use method .* with the option step") as refusal:
         play(similar(), 7, method="cold-vi")
     for method in re.split(", | or ", re.search("use method (.*) with", str(refusal.value))[1]):

@@ -27,15 +27,24 @@ end_with(p2pi_first_step *self, double step)
     return 0;
 }
 
+/* A gradient such as exp(x) overflows soon after its curvature begins to grow. With f32, rounding hides that for longer. */
+static double
+growth_of(const p2pi_first_step *self, p2p_dtype type, double changed, double before)
+{
+    if (changed <= 1e-12 * self->speed)
+        return type == P2P_F32 ? 30 : 1000;
+    return before > 0 && self->curvature > 1.5 * before ? 2 : 10;
+}
+
 /* A set can stop the point before the gradient has changed enough. A linear f then gets the step that crosses the set. */
 static int
-lengthen(p2pi_first_step *self, double moved, double changed, double slope)
+lengthen(p2pi_first_step *self, double moved, double changed, double slope, double growth)
 {
     if (moved > 0 && moved < 1.01 * self->moved)
         return end_with(self, changed > 0 ? 0.1 / self->curvature : moved / self->speed);
     self->low = self->step;
     self->moved = moved;
-    self->step *= changed > 1e-12 * self->speed ? 10 : 1000;
+    self->step *= growth;
     return self->step * fmax(1, slope) < longest ? 1 : end_with(self, 0);
 }
 
@@ -43,7 +52,7 @@ int
 p2pi_first_step_next(p2pi_first_step *self, p2p_view x_0, p2p_view g_0, p2p_view x, p2p_view g)
 {
     const double moved = p2pi_resolved_distance(x_0, x, 256), slope = p2p_vec_norm2(g_0);
-    const double changed = moved > 0 ? p2pi_resolved_distance(g_0, g, 4) : 0;
+    const double changed = moved > 0 ? p2pi_resolved_distance(g_0, g, 4) : 0, before = self->curvature;
 
     if (self->trials++ == 0 && (self->random = p2p_vec_distance(g_0, g) > 1e-3 * slope))
         return end_with(self, 0);
@@ -52,7 +61,7 @@ p2pi_first_step_next(p2pi_first_step *self, p2p_view x_0, p2p_view g_0, p2p_view
     if (changed > 0.1 * self->speed)
         self->high = self->step;
     else if (self->high == 0)
-        return lengthen(self, moved, changed, slope);
+        return lengthen(self, moved, changed, slope, growth_of(self, x.type, changed, before));
     else
         self->low = self->step;
     /* If g_0 is a rounding error, the first move that x resolves is already too long. */

@@ -110,7 +110,6 @@ compare(p2pi_estimator *self, p2p_view g)
     const double curvature = moved > 0 ? p2pi_resolved_distance(p2p_view_of(self->g), g, 256) / moved : 0;
 
     p2p_vec_sub(self->work, g, p2p_view_of(self->g));
-    self->largest = fmax(self->largest, curvature);
     return curvature;
 }
 
@@ -133,12 +132,15 @@ static p2p_status
 iterate_power(p2pi_estimator *self, p2p_view g)
 {
     const int descends = self->first.step > 0 && !(p2p_problem_flags(self->problem) & P2P_PROBLEM_GAME);
+    const double curvature = compare(self, g);
 
-    if (compare(self, g) > 0 && self->count < POWERS)
+    self->largest = fmax(self->largest, curvature);
+    if (curvature > 0 && self->count < POWERS)
         return deviate(self);
     return begin(self, self->phase == POWER_AT_START && descends ? DESCENT : RETURN);
 }
 
+/* A long step may reach a curvature that no method meets, as with exp(x). The descent therefore does not raise L. */
 static p2p_status
 iterate_descent(p2pi_estimator *self, p2p_view g)
 {

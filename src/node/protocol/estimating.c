@@ -35,7 +35,7 @@ make_test_engine(p2pi_machine *self, double smoothness, double convexity)
     return st;
 }
 
-/* A method that cannot do without mu has an option for it. A Byzantine node could falsify an estimate of L. */
+/* A method that cannot do without mu has an option for it. A robust swarm confirms estimates like given constants. */
 static unsigned
 estimable(const p2pi_machine *self, double smoothness, double convexity)
 {
@@ -43,7 +43,6 @@ estimable(const p2pi_machine *self, double smoothness, double convexity)
     const int has_mu = method->entry.options != NULL && p2pi_option_find(method->entry.options, p2pi_span_of("mu"));
 
     if ((p2p_problem_flags(self->loaded->problem) & (P2P_PROBLEM_ZERO | P2P_PROBLEM_NETWORK | P2P_PROBLEM_UPDATES)) ||
-        (self->node.values->aggregator.traits & P2P_SPEC_ROBUST) ||
         (method->traits & (P2P_METHOD_SUMS | P2P_METHOD_LOCAL)))
         return 0;
     return (smoothness > 0 ? 0u : SMOOTHNESS) | (convexity > 0 || !has_mu ? 0u : CONVEXITY);
