@@ -130,17 +130,26 @@ class Problem:
     def layers(self, v):
         return np.split(v, len(self.blocks), axis=-1)
 
-    def residual(self, z):
+    def residual(self, z, tolerance):
         """The relative residual of p2popt-verdict(7). No block of a planted solution is 0."""
 
         def sizes(v):
             return np.array([np.sqrt(np.mean(layer**2)) for layer in self.layers(v)])
 
-        k, length, x = np.arange(self.dim), self.dim // len(self.blocks), sizes(z)
-        probe = self.prox(z + 1e-3 * np.repeat(x, length) * (-1) ** k * (1 + np.sin(k * k) / 2), 0 * x)
-        change = sizes(self.operators(probe) - self.operators(z)) / 1e-3
-        steps = x / np.where(change > 1e-9, change, sizes(self.operators(z)))
-        return max(sizes(z - self.prox(z - np.repeat(steps, length) * self.operators(z).mean(axis=0), steps)) / x)
+        def change(lengths):
+            probe = self.prox(z + 1e-3 * lengths * (-1) ** k * (1 + np.sin(k * k) / 2), 0 * x)
+            return (self.operators(probe) - f) / 1e-3
+
+        k, length, x, f = np.arange(self.dim), self.dim // len(self.blocks), sizes(z), self.operators(z)
+        slopes = sizes(change(np.repeat(x, length)))
+        steps = x / np.where(slopes > 1e-9, slopes, sizes(f))
+        moved = z - self.prox(z - np.repeat(steps, length) * f.mean(axis=0), steps)
+        residual = max(sizes(moved) / x)
+        if residual > tolerance or self.blocks[0].kind in ("ball", "simplex"):
+            return residual
+        scales = 2.0 ** np.frexp(self.f_unit * (abs(f) + abs(change(z))).max(axis=0))[1] / self.f_unit
+        of_entries = min(1, max(abs(moved) / np.repeat(steps, length) / scales)) / (30 * self.dim)
+        return of_entries if of_entries > tolerance else residual
 
     def solve(self, driver, settings):
         """Returns the numbers of each node, or the message of a failure."""
@@ -163,7 +172,7 @@ def judge(problem, ends):
     if len(ends) != problem.nodes or not all(np.array_equal(ends[0], end, equal_nan=True) for end in ends):
         return "! the nodes have different results", ""
     (rounds, outcome, _, figure, tolerance), z = ends[0, :5], ends[0, 5:] / problem.x_unit
-    residual, outcome = problem.residual(z), OUTCOMES[int(outcome)]
+    residual, outcome = problem.residual(z, tolerance), OUTCOMES[int(outcome)]
     error = np.linalg.norm(z - problem.solution) / np.linalg.norm(problem.solution)
     figures = f"{rounds:.0f} rounds, residual {figure:.3g}, by numpy {residual:.3g}, error {error:.3g}"
     if outcome not in OUTCOMES[2:] or (outcome == "converged") != (figure <= tolerance):
