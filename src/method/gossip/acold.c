@@ -167,7 +167,7 @@ update(void *instance, p2p_context *m)
     if (st != P2P_OK || (st = advance(m, m->step, self->v, m->x, m->g)) != P2P_OK)
         return st;
     if (!p2pi_step_is_measured(&self->step))
-        p2pi_safeguard_watch(&self->safeguard, m, move, p2p_view_of(self->p), tau);
+        p2pi_safeguard_watch(&self->safeguard, m, move, p2p_view_of(self->p), p2p_duals_sum(m, self->d), tau);
     p2p_vec_combine(self->p, momentum_of(tau), move, 0, move);
     return self->spare.data != NULL ? advance(m, 0, self->p, self->spare, self->work) : P2P_OK;
 }

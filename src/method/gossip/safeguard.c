@@ -19,12 +19,17 @@ p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m)
     return p2p_number(m, "force-before", P2P_OWN, &self->before);
 }
 
-/* The limit is learnt in the rounds that the farthest gradient needs to arrive. Each alarm doubles it. */
+/*
+ * The limit is learnt in the rounds that the farthest gradient needs to arrive. Each alarm doubles it. A node that joins
+ * near the optimum sees no force, because its dual vector balances its gradient. It learns from that vector instead.
+ */
 static int
-grows(p2pi_safeguard *self, const p2p_setting *at, double force)
+grows(p2pi_safeguard *self, const p2p_context *m, double force, p2p_view dual)
 {
-    if (self->rounds++ < 2 * ((double)at->diameter + 4))
-        self->limit = fmax(self->limit, MARGIN * force);
+    const int has_joined = self->rounds < m->round;
+
+    if (self->rounds++ < 2 * ((double)m->setting->diameter + 4))
+        self->limit = fmax(self->limit, MARGIN * fmax(force, has_joined ? p2p_vec_norm2(dual) : 0));
     if (!(force > self->limit))
         return 0;
     self->limit = 2 * force;
@@ -65,10 +70,11 @@ is_rounding_error(p2p_view x, double distance)
 }
 
 void
-p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_view push, double friction)
+p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_view push, p2p_view dual,
+                     double friction)
 {
     const double distance = p2p_vec_distance(move, push), force = distance / m->step;
-    const int grown = grows(self, m->setting, force);
+    const int grown = grows(self, m, force, dual);
 
     if ((!oscillates(self, is_reversal(move, push, distance), force) && !grown) || friction >= 1 ||
         is_rounding_error(p2p_view_of(m->x), distance))

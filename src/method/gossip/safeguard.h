@@ -20,7 +20,8 @@ typedef struct {
 } p2pi_safeguard;
 
 p2p_status p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m);
-/** Call this once in each round. friction: the value that the round has used. */
-void p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_view push, double friction);
+/** Call this once in each round. dual: the sum over the edges. friction: the value that the round has used. */
+void p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_view push, p2p_view dual,
+                          double friction);
 
 #endif

@@ -118,6 +118,21 @@ START_TEST(restarts_without_checkpoints_leave_the_optimum)
 }
 END_TEST
 
+/* Node 4 restarts at the optimum. The release of its edge to node 5 is the first force that it sees. */
+START_TEST(a_restarted_node_keeps_its_momentum)
+{
+    begin((p2p_sim_links){ 0 }, KEYS("method=acold", "rounds=1400"));
+    converge();
+    p2pi_sim_run_kill(run, 4);
+    ck_ok(p2pi_sim_run_revive(run, 4));
+    run_to(CONVERGED + 200, all);
+    p2pi_sim_run_kill(run, 5);
+    run_to(1300, without_last);
+    ck_assert_double_lt(run_to(1310, without_last), 1e-6);
+    ck_with_log(&out, strstr(out.log, "reduces its momentum") == NULL, "%s", "the safeguard gives a false alarm");
+}
+END_TEST
+
 START_TEST(a_long_absence_ends_the_hold)
 {
     static const struct {
@@ -191,6 +206,7 @@ short_faults_suite(void)
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_loop_test(tc, a_flapping_link_leaves_the_optimum, 0, 2 * METHODS);
     tcase_add_loop_test(tc, restarts_without_checkpoints_leave_the_optimum, 0, METHODS - 1);
+    tcase_add_test(tc, a_restarted_node_keeps_its_momentum);
     tcase_add_loop_test(tc, a_long_absence_ends_the_hold, 0, 2);
     tcase_add_loop_test(tc, only_a_final_bye_ends_the_hold_at_once, 0, 2);
     tcase_add_loop_test(tc, a_node_that_is_cut_off_waits_as_long_as_the_others, 0, 3);
