@@ -80,11 +80,13 @@ descend(void *instance, p2p_context *m)
     byz_ef21 *self = instance;
     const double step = p2pi_step_guard_size(&self->guard, m);
     const p2p_vec next = self->base.out;
-    const int corrected = is_corrected(self, m);
+    const int corrected = m->setting->robust && is_corrected(self, m);
     p2p_status st;
 
     if (corrected)
         p2p_vec_copy(self->y, p2p_view_of(m->x));
+    else
+        look_ahead(self, m); /* with the mean, a root may have copied x and v from the leader meanwhile */
     p2p_vec_axpby(next, 1, p2p_view_of(self->y), -step);
     if ((st = p2p_prox(m, step, next)) != P2P_OK)
         return st;
