@@ -65,6 +65,15 @@ typedef struct {
     uint8_t *payload;
 } frame;
 
+/* The messages that a link loses in one direction. Entries are shares and results, which are the long messages. */
+typedef enum { LOSES_NOTHING, LOSES_ALL, LOSES_SUMS, LOSES_ENTRIES } loss;
+
+typedef struct {
+    loss loss;
+    uint32_t from, to;
+    uint32_t round; /* in which it breaks */
+} broken_link;
+
 typedef struct {
     cluster cluster;
     p2p_swarm *swarms[SITES];
@@ -73,8 +82,10 @@ typedef struct {
     size_t victim;                                  /* is killed after round 2, and starts again; 0: none */
     void (*edit)(void);                             /* changes its table in between */
     int has_killed;
-    int cuts, is_cut;   /* the link from site 0 to site 1 breaks in round 2 */
-    p2p_random *damage; /* changes a byte of one SUM message in 16; NULL: none */
+    broken_link link;
+    int is_cut;
+    double rests_until[SITES]; /* the site only ticks, and completes no round before this time */
+    p2p_random *damage;        /* changes a byte of one SUM message in 16; NULL: none */
     frame frames[FRAMES_MAX];
     size_t frame_count;
     p2p_event end[SITES];
@@ -140,11 +151,17 @@ cut(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
     run *r = user;
     p2pi_header header;
+    p2pi_sum_message sum;
 
     (void)delay;
     ck_ok(p2pi_header_read(&header, packet->bytes, packet->len));
-    r->is_cut |= header.round >= 2;
-    return !(r->is_cut && from == 0 && to == 1);
+    r->is_cut |= header.round >= r->link.round;
+    if (!r->is_cut || from != r->link.from || to != r->link.to)
+        return 1;
+    if (header.kind != P2PI_SUM)
+        return r->link.loss != LOSES_ALL;
+    ck_ok(p2pi_sum_message_read(packet->bytes + P2PI_HEADER_BYTES, header.payload, &sum));
+    return r->link.loss == LOSES_ENTRIES && sum.form == P2PI_SUM_STATUS;
 }
 
 static void
@@ -165,7 +182,9 @@ start(run *r, size_t rank)
                                      .values = 1 };
 
     ck_ok(p2p_simulator_node(r->cluster.simulator, &r->cluster.node[rank], &config));
-    p2pi_sim_set_fate(r->cluster.node[rank]->driver.simulated.network, r->cuts ? cut : record, r);
+    r->cluster.node[rank]->driver.machine->run.rests_until = r->rests_until[rank];
+    p2pi_sim_set_fate(r->cluster.node[rank]->driver.simulated.network, r->link.loss != LOSES_NOTHING ? cut : record,
+                      r);
     cluster_wake(&r->cluster, rank, cluster_now(&r->cluster));
 }
 
@@ -456,12 +475,41 @@ START_TEST(a_broken_link_is_named)
 {
     run *r = new_run();
 
-    r->cuts = 1;
+    r->link = (broken_link){ LOSES_ALL, 0, 1, 2 };
     do_run(r);
     for (size_t i = 0; i < SITES; i++)
         ck_assert_msg(
             strstr(r->end[i].error.text, "node 0 has not returned, or the link from node 1 to it is broken"),
             "site %zu: %s", i, r->end[i].error.text);
+    free_run(r);
+}
+END_TEST
+
+/* Both directions, both losses, and before the rounds or in them. */
+START_TEST(a_link_that_loses_only_the_sums_is_named)
+{
+    run *r = new_run();
+
+    r->link = (broken_link){ _i & 1 ? LOSES_SUMS : LOSES_ENTRIES, _i >> 1 & 1, !(_i >> 1 & 1), _i & 4 ? 2 : 0 };
+    do_run(r);
+    for (size_t i = 0; i < SITES; i++)
+        ck_assert_msg(strstr(r->end[i].error.text, "the link between node 0 and node 1 loses the sums") ||
+                          strstr(r->end[i].error.text, "the link between node 1 and node 0 loses the sums"),
+                      "site %zu: %s", i, r->end[i].error.text);
+    free_run(r);
+}
+END_TEST
+
+/* The others would wait 60 s for a failed site. */
+START_TEST(a_slow_site_is_awaited)
+{
+    run *r = new_run();
+
+    r->rests_until[_i] = 300;
+    do_run(r);
+    ck_assert_uint_gt(r->frame_count, 1500); /* a status on each edge in each second */
+    for (size_t i = 0; i < SITES; i++)
+        ck_assert_msg(r->end[i].end == P2P_END_TOLERANCE, "site %zu: %s", i, r->end[i].error.text);
     free_run(r);
 }
 END_TEST
@@ -670,6 +718,8 @@ main(void)
     tcase_add_test(tc, a_site_that_returns_changes_no_bit_and_repeats_no_mask);
     tcase_add_test(tc, a_site_with_another_table_cannot_return);
     tcase_add_test(tc, a_broken_link_is_named);
+    tcase_add_loop_test(tc, a_link_that_loses_only_the_sums_is_named, 0, 8);
+    tcase_add_loop_test(tc, a_slow_site_is_awaited, 0, 2);
     tcase_add_test(tc, a_neighbour_cannot_switch_the_masks_off);
     tcase_add_test(tc, damaged_sums_do_no_other_harm);
     tcase_add_test(tc, a_masked_node_sends_no_other_kind);

@@ -22,8 +22,11 @@ typedef struct {
     uint32_t serial;            /* of the last message to it */
     uint32_t announced;         /* number of sums in that message */
     uint32_t served;            /* 1 + the number of the last result that was sent to it */
-    p2pi_bytes32 given;         /* tag of the last share that was sent to it */
+    p2pi_bytes32 given;         /* tag of the last share of the open sum that was sent to it; zeros: none */
     uint32_t serial_of_entries; /* of the last result or share */
+
+    int has_worked;   /* since the last tick, a message has arrived that shows no loss */
+    double worked_at; /* time of the last such tick, or of the start of the session */
 } sum_peer;
 
 struct p2pi_sums {
@@ -96,7 +99,7 @@ neighbour_of(p2pi_sums *self, size_t i)
     if (n->session == self->node->sessions[i].number)
         return n;
     p2pi_packet_release(self->node, &n->packet);
-    *n = (sum_peer){ .session = self->node->sessions[i].number };
+    *n = (sum_peer){ .session = self->node->sessions[i].number, .has_worked = 1 };
     if (self->masks != NULL)
         p2pi_pair_masks_learn(self->masks, self->node->near.peers[i], NULL);
     return n;
@@ -313,8 +316,14 @@ p2pi_sums_send(p2pi_sums *self, int ticks)
 {
     if (self == NULL || !self->has_begun)
         return;
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        neighbour_of(self, i);
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        sum_peer *n = neighbour_of(self, i);
+
+        if (ticks && n->has_worked) {
+            n->has_worked = 0;
+            n->worked_at = self->node->now;
+        }
+    }
     if (p2pi_sums_waits(self))
         contribute(self, ticks);
     for (size_t i = 0; i < self->node->near.degree; i++) {
@@ -339,6 +348,24 @@ compare_histories(p2pi_sums *self, size_t i)
     if (m->oldest > self->history.number && self->result.sums == NULL)
         fail(self, p2p_fail(P2P_EREFUSED, "node %u no longer stores the first sums of the run: start all sites again",
                             rank));
+}
+
+/* Returns 1 if the status of the neighbour shows that its result or the share of this node has not arrived. */
+static int
+shows_loss(const p2pi_sums *self, size_t i)
+{
+    const sum_peer *n = &self->of[i];
+
+    if (!p2pi_sums_waits(self) || !is_in_tree(self, i))
+        return 0;
+    return n->status.number > self->history.number || (!sodium_is_zero(n->given.bytes, sizeof n->given) &&
+                                                       memcmp(n->status.held, &n->given, sizeof n->given) != 0);
+}
+
+double
+p2pi_sums_worked_at(const p2pi_sums *self, size_t i)
+{
+    return self->of[i].worked_at;
 }
 
 p2pi_change
@@ -367,6 +394,7 @@ p2pi_sums_take(p2pi_sums *self, p2pi_node_message *message)
     if (m.form == P2PI_SUM_RESULT && m.result == self->history.number && self->result.sums == NULL &&
         make_result(self, m.len / sizeof(double)))
         memcpy(self->result.sums, m.entries, m.len);
+    n->has_worked |= !shows_loss(self, i);
     p2pi_sums_send(self, 0);
     return P2PI_ACCEPTED;
 }
@@ -436,9 +464,11 @@ p2pi_sums_finish(p2pi_sums *self, const double **sums)
     self->open.name = NULL;
     self->open.share = NULL;
     self->result.sums = NULL;
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        if (self->of[i].share.number < self->history.number)
-            p2pi_packet_release(self->node, &self->of[i].packet);
+    for (sum_peer *n = self->of; n < self->of + self->node->near.degree; n++) {
+        n->given = (p2pi_bytes32){ 0 };
+        if (n->share.number < self->history.number)
+            p2pi_packet_release(self->node, &n->packet);
+    }
     p2pi_sums_send(self, 0);
     return check_entries(name, *sums, self->open.count);
 }

@@ -57,6 +57,11 @@ void p2pi_sums_end(p2pi_sums *self);
 uint32_t p2pi_sums_number(const p2pi_sums *self);
 /** Returns 1 if the neighbour has reported fewer finished sums than this node has, or nothing. */
 int p2pi_sums_lags(const p2pi_sums *self, size_t i);
+/**
+ * Time of the last tick at which the link to a neighbour carried the sums, or at which its session began. A neighbour that
+ * computes keeps this time current. Hellos do not, and neither does a status that shows a lost share or result.
+ */
+double p2pi_sums_worked_at(const p2pi_sums *self, size_t i);
 /** Returns 1 if a neighbour was further ahead than the open sum. This node has then started again. */
 int p2pi_sums_has_replayed(const p2pi_sums *self);
 

@@ -183,20 +183,25 @@ complete(p2pi_machine *self)
 
 /* ---- ticks */
 
+static void
+skip_further_sums(p2pi_machine *self, size_t i, const char *why)
+{
+    p2pi_node_log(&self->node, 1,
+                  "the model is final, and the run ends without further sums, because node %u is missing: %s",
+                  self->node.near.peers[i], why);
+    self->votes.end = own_end(self);
+    self->summaries.are_skipped = 1;
+}
+
 /* The model is final, and only the votes or the validation lack site i. */
 static void
 end_without(p2pi_machine *self, size_t i)
 {
     const p2pi_node_state *node = &self->node;
 
-    if (silence_of(self, i) <= node->values->round_timeout && !node->edges[i].leaving &&
-        p2pi_ending_requested(self) == P2P_END_NONE)
-        return;
-    p2pi_node_log(node, 1,
-                  "the model is final, and the run ends without further sums, because node %u is missing: %s",
-                  node->near.peers[i], node->edges[i].why);
-    self->votes.end = own_end(self);
-    self->summaries.are_skipped = 1;
+    if (silence_of(self, i) > node->values->round_timeout || node->edges[i].leaving ||
+        p2pi_ending_requested(self) != P2P_END_NONE)
+        skip_further_sums(self, i, node->edges[i].why);
 }
 
 /* The open sum lacks site i. */
@@ -290,6 +295,34 @@ check_finished(p2pi_machine *self, size_t i)
                        p2p_fail(P2P_ETIMEDOUT, "node %u: " P2PI_FINISHED_WITHOUT, node->rank, node->near.peers[i]));
 }
 
+/* Returns 1 if messages of site i still arrive, but its link has carried no sum for longer than the site may be absent. */
+static int
+loses_sums(const p2pi_machine *self, size_t i)
+{
+    const double since = fmax(p2pi_sums_worked_at(self->sums, i), self->run.waits_since);
+
+    return waits(self) && self->node.sessions[i].greeted && !self->node.edges[i].leaving &&
+           p2pi_failure_detector_received_at(self->failure_detector, i) - since >
+               patience(&self->node) + p2pi_failure_detector_seconds(self->failure_detector, i);
+}
+
+/* A link may pass only short messages, such as hellos. The site then never counts as silent. */
+static void
+check_link(p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (!loses_sums(self, i))
+        return;
+    if (own_end(self) != P2P_END_NONE)
+        skip_further_sums(self, i, "its link loses the sums");
+    else
+        p2pi_ending_ok(self, p2p_fail(P2P_ETIMEDOUT,
+                                      "node %u: the masked run ends after round %u, because the link between node %u "
+                                      "and node %u loses the sums, although it passes other messages",
+                                      node->rank, node->round, node->rank, node->near.peers[i]));
+}
+
 /* A delayed hello can replace the live session of a neighbour by an old one. Only a new handshake repairs this. */
 static void
 review(p2pi_machine *self)
@@ -301,6 +334,7 @@ review(p2pi_machine *self)
             node->values->round_timeout)
             p2pi_handshake_greet_again(self->handshake, i);
         check_finished(self, i);
+        check_link(self, i);
     }
     follow_failure(self);
 }
