@@ -249,6 +249,13 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
     self->s->unsent = NO_WAVE;
 }
 
+void
+p2pi_optimality_repeat_result(p2pi_optimality *self)
+{
+    self->s->unsent = SCHEDULE;
+    p2pi_optimality_send(self, 0);
+}
+
 /* The vector of the message is copied to self->work. */
 static payload
 unpack(p2pi_optimality *self, const p2pi_packet *packet)

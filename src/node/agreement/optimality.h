@@ -58,7 +58,9 @@ void p2pi_optimality_send(p2pi_optimality *self, size_t hop);
 p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message);
 /** A hop was closed. x: the iterate. bits: sent by the method so far. Errors of the problem. */
 p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
-/** With patience, between two rounds: other nodes have ended. If their check is the reason, it ends this node, too. */
+/** Send the result that has ended the run to all neighbours again. A failure or a late round may have kept it from some. */
+void p2pi_optimality_repeat_result(p2pi_optimality *self);
+/** Between two rounds: other nodes have ended. If their check is the reason, it ends this node, too. */
 p2p_status p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x);
 /** A round is complete. own, residual: of a problem with local variables. */
 void p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual);

@@ -287,6 +287,16 @@ can_judge(const p2pi_link_state *self, const p2pi_edge *edge)
                                        edge->low == node->rank || edge->high == node->rank);
 }
 
+/* The edges of a node that returns come up one after the other, so they are not recorded while the run lasts. */
+void
+p2pi_link_state_finish(p2pi_link_state *self)
+{
+    for (const edge_record *r = self->edges; r < self->edges + self->count; r++)
+        if (!r->last.up && can_judge(self, &r->last) && !p2pi_absences_lacks(&self->absences, r->last.low) &&
+            !p2pi_absences_lacks(&self->absences, r->last.high))
+            p2pi_broken_edges_note(&self->broken, &r->last, r->round);
+}
+
 /* A node whose edge is up again has restarted, so it can fail later. */
 static void
 forget_leavers(p2pi_link_state *self, const p2pi_edge *restored)

@@ -18,6 +18,8 @@ void p2pi_link_state_free(p2pi_link_state *self);
 /** The records of unreachable nodes and of broken edges, which the component keeps up to date. */
 p2pi_absences *p2pi_link_state_absences(p2pi_link_state *self);
 const p2pi_broken_edges *p2pi_link_state_broken(const p2pi_link_state *self);
+/** At the end of the run: also record the edges that have stayed down since one of their ends has returned. */
+void p2pi_link_state_finish(p2pi_link_state *self);
 /** Returns 0 if the last update of the edge between these ranks has reported its failure. */
 int p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b);
 

@@ -79,8 +79,8 @@ send_bye(p2pi_machine *self)
     len = p2pi_bye_write(bytes, &bye);
     if (self->means != NULL)
         p2pi_means_send(self->means, 0);
-    if (self->node.patient && p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE)
-        p2pi_optimality_send(self->optimality, 0); /* the result may have arrived too late for a round */
+    if (p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE)
+        p2pi_optimality_repeat_result(self->optimality);
     p2pi_stop_notice_send(self->stop_notice, 1);
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (self->node.sessions[i].greeted)
@@ -123,6 +123,7 @@ p2pi_ending_report(p2pi_machine *self, p2p_end reason)
     if (reason == P2P_END_STOPPED && self->end.finisher != NULL)
         p2pi_node_log(&self->node, 1, P2PI_FINISHED_WITHOUT, *self->end.finisher);
     p2pi_verdict_finish(self);
+    p2pi_link_state_finish(self->link_state);
     p2pi_recording_save(self);
     if (!isnan(self->run.began))
         p2pi_recording_report(self);
@@ -227,8 +228,8 @@ p2pi_ending_catch_up(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
 
-    if (!node->patient || self->optimality == NULL || node->round < self->termination.stop ||
-        self->termination.stop >= node->values->rounds)
+    if (self->optimality == NULL || node->round < self->termination.stop ||
+        self->termination.stop >= node->values->rounds || (!node->patient && self->end.finisher == NULL))
         return P2P_OK;
     return p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine));
 }

@@ -33,7 +33,7 @@ p2pi_change p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message);
 int p2pi_ending_awaits_return(const p2pi_machine *self);
 /** Returns 1 if the node stays only for its neighbours (p2p_node_serve), and none of them takes part. */
 int p2pi_ending_has_served(const p2pi_machine *self);
-/** Before p2pi_ending_due, with patience: take over the result of a check that has ended the other nodes. */
+/** Before p2pi_ending_due: take over the result of a check that has ended the other nodes. */
 p2p_status p2pi_ending_catch_up(p2pi_machine *self);
 /** Returns the change for a neighbour that has sent its bye, and whose vectors are used up. */
 p2pi_change p2pi_ending_without(p2pi_machine *self, size_t i);

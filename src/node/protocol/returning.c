@@ -165,6 +165,22 @@ p2pi_returning_resume(p2pi_machine *self, size_t i)
     p2pi_returning_state(self, i);
 }
 
+/*
+ * Returns 1 if a neighbour in another component may wait for this node at the round. A neighbour in reach would skip with
+ * this node, and a slow edge would then deliver each offer too late. With f > 0, the reach is not known for sure.
+ */
+static int
+is_awaited_outside(const p2pi_machine *self, uint32_t round)
+{
+    const p2pi_node_state *node = &self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->edges[i].restore == round &&
+            p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), node->near.peers[i]))
+            return 1;
+    return node->tolerated > 0;
+}
+
 /* A node without neighbours skips to the next restore round as soon as that is confirmed, and again if that edge fails. */
 void
 p2pi_returning_round(p2pi_machine *self)
@@ -178,9 +194,9 @@ p2pi_returning_round(p2pi_machine *self)
             return;
         if (p2pi_members_live(self->members) == 0)
             skip_to(self, next);
-        else if (self->node.patient)
+        else if (self->node.patient && is_awaited_outside(self, next))
             p2pi_patience_catch_up(self->patience, next);
-        else if (next > self->node.round)
+        else if (next > self->node.round && is_awaited_outside(self, next))
             p2pi_round_skip_propose(self->round_skip, next);
         for (size_t i = 0; i < self->node.near.degree; i++)
             restore_edge(self, i);

@@ -14,10 +14,14 @@ static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static unsigned char is_cut[SWARM_MOST][SWARM_MOST];
 
+static double lateness;           /* seconds that the messages between the nodes 0 and 1 take longer */
+static const char *timeout = "1"; /* of a round */
+
 static int
 fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
-    (void)user, (void)packet, (void)delay;
+    (void)user, (void)packet;
+    *delay += from + to == 1 ? lateness : 0;
     return !is_cut[from][to];
 }
 
@@ -38,8 +42,8 @@ start(size_t nodes, const char *const *keys)
 
     swarm = swarm_of(nodes, keys);
     ck_ok(p2p_swarm_set(swarm, "rounds", "600"));
-    ck_ok(p2p_swarm_set(swarm, "round-timeout", "1"));
-    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", "1"));
+    ck_ok(p2p_swarm_set(swarm, "round-timeout", timeout));
+    ck_ok(p2p_swarm_set(swarm, "round-timeout-most", timeout));
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "2"));
     ck_ok(p2p_swarm_set(swarm, "search", "no"));
     config = config_of(swarm, &out);
@@ -53,6 +57,8 @@ teardown(void)
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&swarm);
     memset(is_cut, 0, sizeof is_cut);
+    lateness = 0;
+    timeout = "1";
 }
 
 static p2pi_machine *
@@ -175,6 +181,97 @@ START_TEST(a_link_that_fails_at_the_end_is_named)
 }
 END_TEST
 
+/* The edge has failed together with node 1, and does not come up when that node returns. */
+START_TEST(a_link_that_stays_down_after_a_return_is_named)
+{
+    start(NODES, KEYS("topology=ring", "method=dgd"));
+    run_until(0, 20);
+    p2pi_sim_run_kill(run, 1);
+    run_until(0, 40);
+    ck_ok(p2pi_sim_run_revive(run, 1));
+    while (machine(1)->node.phase != P2PI_RUNNING && p2pi_sim_run_step(run))
+        continue;
+    cut(0, 1, 3);
+    finish();
+    for (size_t i = 2; i < NODES; i++)
+        ck_with_log(&out, out.failed[i] == 2 && out.unconfirmed[i] == 1, "node %zu names %#x and %#x", i,
+                    out.failed[i], out.unconfirmed[i]);
+    ck_log(&out, "broken links may have changed the result: node 0 to node 1 in round");
+}
+END_TEST
+
+/* The edge is far slower than the rest of the ring. The margin of the offers doubles until one of them arrives in time. */
+START_TEST(a_slow_edge_returns_without_lost_rounds)
+{
+    start(NODES, KEYS("topology=ring", "method=cold", _i ? "patience=auto" : "patience=never"));
+    run_until(0, 20);
+    cut(0, 1, 3);
+    run_until(2, 150);
+    cut(0, 1, 0);
+    lateness = 0.2;
+    finish();
+    ck_log(&out, "node 1 is back from round");
+    ck_with_log(&out, strstr(out.log, "left out") == NULL, "%s", "the swarm has skipped rounds");
+    check_result(NODES, ALL, 0);
+}
+END_TEST
+
+/* The doubled margin exceeds the rest of the run when the edge becomes fast again. */
+START_TEST(an_edge_returns_near_the_end)
+{
+    start(NODES, KEYS("topology=ring", "method=cold"));
+    run_until(0, 420);
+    cut(0, 1, 3);
+    while (machine(0)->node.graph.down == 0 && p2pi_sim_run_step(run))
+        continue;
+    cut(0, 1, 0);
+    lateness = 0.45;
+    run_until(0, 560);
+    lateness = 0;
+    finish();
+    ck_with_log(&out, out.absent[0] == 0, "%s", "the edge is down at the end");
+}
+END_TEST
+
+/* The link breaks again after node 0 has offered a round. Node 1 repeats its hello, so it is never silent. */
+START_TEST(a_neighbour_that_receives_nothing_times_out)
+{
+    timeout = "2";
+    start(NODES, KEYS("topology=ring", "method=cold"));
+    run_until(0, 20);
+    cut(0, 1, 3);
+    run_until(0, 40);
+    cut(0, 1, 0);
+    while (machine(0)->node.edges[0].restore == P2PI_NEVER && p2pi_sim_run_step(run))
+        continue;
+    cut(0, 1, 1);
+    p2pi_handshake_probe(machine(1)->handshake, 0);
+    while (p2pi_sim_now(p2pi_sim_run_network(run)) < 100 && p2pi_sim_run_step(run))
+        continue;
+    ck_log(&out, "it receives nothing from this node");
+    check_result(NODES, ALL, 0);
+}
+END_TEST
+
+/* Each node fails in each of the last rounds. One of them has the result of the last check, and should forward it. */
+START_TEST(the_result_of_the_last_check_passes_a_failure)
+{
+    uint32_t last;
+
+    start(NODES, KEYS("topology=ring", "method=cold", "tolerance=1e-9"));
+    finish();
+    last = out.round[0];
+    teardown();
+    start(NODES, KEYS("topology=ring", "method=cold", "tolerance=1e-9"));
+    run_until((size_t)_i % NODES, last - 1 - (uint32_t)_i / NODES);
+    p2pi_sim_run_kill(run, (size_t)_i % NODES);
+    finish();
+    for (size_t i = 0; i < NODES; i++)
+        ck_with_log(&out, i == (size_t)_i % NODES || out.end[i] == P2P_END_TOLERANCE, "node %zu has the end %d", i,
+                    out.end[i]);
+}
+END_TEST
+
 START_TEST(a_flapping_link_is_named)
 {
     start(NODES, KEYS("topology=complete", "method=gd"));
@@ -262,6 +359,11 @@ broken_links_suite(void)
     tcase_add_test(tc, it_returns_when_the_other_end_fails);
     tcase_add_test(tc, a_node_that_returns_sits_out_first);
     tcase_add_loop_test(tc, a_link_that_fails_at_the_end_is_named, 0, 2);
+    tcase_add_test(tc, a_link_that_stays_down_after_a_return_is_named);
+    tcase_add_loop_test(tc, a_slow_edge_returns_without_lost_rounds, 0, 2);
+    tcase_add_test(tc, an_edge_returns_near_the_end);
+    tcase_add_test(tc, a_neighbour_that_receives_nothing_times_out);
+    tcase_add_loop_test(tc, the_result_of_the_last_check_passes_a_failure, 0, 3 * NODES);
     tcase_add_loop_test(tc, a_flapping_link_is_named, 0, 3);
     tcase_add_loop_test(tc, exact_gossip_needs_no_single_edge, 0, 6);
     tcase_add_loop_test(tc, a_star_names_the_worker, 0, 3);
