@@ -65,7 +65,7 @@ has_ended(const episode *self)
 static p2p_status
 run_for(episode *self, double seconds)
 {
-    const world *w = &self->world;
+    world *w = &self->world;
     const double until = world_now(w) + seconds;
     p2p_status st = P2P_OK;
 

@@ -209,12 +209,14 @@ check_state(const world *w, const p2pi_machine *m)
 
 /* References and duals change only when a hop begins or an edge changes. Most events are ticks and heartbeats. */
 p2p_status
-invariants_check(const world *w, size_t site)
+invariants_check(world *w, size_t site)
 {
     const p2pi_machine *m = p2pi_sim_run_machine(w->run, site);
 
     if (m == NULL || site >= w->honest)
         return P2P_OK;
+    if (m->node.graph.changed_at == m->node.now)
+        w->changed_in[site] = m->node.round;
     if (w->recipe.keys == NULL && (m->end.reason == P2P_END_FAILED || (m->end.reason != P2P_END_NONE && !w->stop)))
         return p2p_fail(P2P_EPROTO, "site %zu has ended in round %u: %s", site, m->node.round,
                         p2pi_machine_look(m).message);
@@ -254,7 +256,35 @@ distance_of(const site_report *a, const site_report *b)
     return p2p_vec_distance((p2p_view){ a->x, DIM, P2P_F64 }, (p2p_view){ b->x, DIM, P2P_F64 });
 }
 
-/* Robust roots trust no leader, so their models only approach each other. */
+/*
+ * Returns the sites whose models the result of this site puts in doubt. A link that has long worked again is no reason,
+ * because the leader has made the models equal. A report lists an end that has once been absent only as an absence.
+ */
+static unsigned
+doubted_by(const world *w, size_t site)
+{
+    const p2pi_broken_edges *broken = p2pi_link_state_broken(p2pi_sim_run_machine(w->run, site)->link_state);
+    const site_report *r = &w->reports[site];
+    unsigned ends = 0;
+
+    for (const p2pi_broken_edge *e = broken->list; e < broken->list + broken->count; e++)
+        if (e->is_down || w->changed_in[site] + LAST_ROUNDS >= r->round)
+            ends |= 1u << e->low | 1u << e->high;
+    return r->lacking | (ends & (r->absent | r->unconfirmed));
+}
+
+/* Robust roots have no leader. Each one averages the models that it gets, so any broken link can move any model. */
+static int
+is_explained(const world *w, size_t i, size_t j, int is_robust)
+{
+    const site_report *a = &w->reports[i], *b = &w->reports[j];
+    const unsigned doubted = doubted_by(w, i) | doubted_by(w, j) | (is_robust ? a->unconfirmed | b->unconfirmed : 0);
+
+    return (doubted & (1u << i | 1u << j)) || a->is_unsettled || b->is_unsettled ||
+           (is_robust && a->unconfirmed != 0 && b->unconfirmed != 0);
+}
+
+/* The models of robust roots only approach each other. */
 p2p_status
 invariants_one_model(const world *w)
 {
@@ -266,7 +296,7 @@ invariants_one_model(const world *w)
             if (!reports_success(w, i) || !reports_success(w, j) || !p2pi_engine_traits_of(m->engine)->common ||
                 distance_of(a, b) <= (m->node.tolerated > 0 ? 1e-3 : 0))
                 continue;
-            if (!((a->lacking | b->lacking) & (1u << i | 1u << j)) && !a->is_unsettled && !b->is_unsettled)
+            if (!is_explained(w, i, j, m->node.tolerated > 0))
                 return p2p_fail(P2P_EPROTO,
                                 "sites %zu and %zu end in the rounds %u and %u with models that differ by %.3g, and "
                                 "neither says why",

@@ -12,7 +12,7 @@
  * - The duals of such an edge are opposite, and a site holds the sum over its edges. The sum of the duals over the
  *   swarm is therefore 0 whenever all edges are live.
  */
-p2p_status invariants_check(const world *w, size_t site);
+p2p_status invariants_check(world *w, size_t site);
 
 /** Returns 1 if all edges between honest sites are live, and no site counts an honest one as missing. */
 int invariants_connected(const world *w);

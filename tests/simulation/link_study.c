@@ -11,6 +11,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { FAULTS_MAX = 6, SPEEDUP = 60, EXACT_ROUNDS = 400 };
 static const double tolerance = 1e-12;
@@ -26,6 +27,7 @@ typedef struct {
     int is_common;   /* the undisturbed sites end with one model. Those of liec-sgd have it only in some rounds */
     int heals;       /* all faults end */
     uint32_t rounds; /* of the undisturbed run */
+    size_t hops;     /* of its longest round, at least 1 */
     uint32_t rounds_to_near; /* after which its error has stayed below `near` */
     fault faults[FAULTS_MAX];
     size_t count;
@@ -131,9 +133,12 @@ run_undisturbed(study *self, uint32_t rounds)
 
     set_keys(self, rounds, 0);
     st = world_open(&w, &self->recipe, 1);
-    for (uint32_t round = 0; st == P2P_OK && p2pi_sim_run_step(w.run); round = world_round(&w, 0))
+    self->hops = 1;
+    for (uint32_t round = 0; st == P2P_OK && p2pi_sim_run_step(w.run); round = world_round(&w, 0)) {
+        self->hops = MAX(self->hops, p2pi_sim_run_machine(w.run, 0)->run.hops);
         if (world_round(&w, 0) != round && world_error(&w) > near)
             self->rounds_to_near = round + 1;
+    }
     if (st == P2P_OK && (st = p2pi_sim_run_status(w.run)) == P2P_OK) {
         self->rounds = w.reports[0].round;
         self->is_common = invariants_one_model(&w) == P2P_OK;
@@ -261,7 +266,15 @@ check_tolerance(const study *self, const world *w, const course *c)
     return P2P_OK;
 }
 
-/* A slow site or edge may take 30 times as long for each round. */
+/* A slow site or edge may take 30 times as long for each hop. A site that misses the end waits for return-timeout. */
+static int
+is_overdue(const study *self, const world *w, uint32_t rounds)
+{
+    const double late = world_now(w) - 40.0 * rounds * (double)self->hops * MINUTE;
+
+    return late >= 0 && (!is_anyone_done(w) || late >= w->swarm->values.return_timeout * SPEEDUP);
+}
+
 static p2p_status
 run_to_end(const study *self, world *w, course *c)
 {
@@ -270,7 +283,7 @@ run_to_end(const study *self, world *w, course *c)
 
     while (st == P2P_OK && (st = faults_apply()) == P2P_OK && p2pi_sim_run_step(w->run)) {
         st = invariants_check(w, p2pi_sim_run_last(w->run));
-        if (world_round(w, 0) == c->round && world_now(w) < 40.0 * allowed * MINUTE)
+        if (world_round(w, 0) == c->round && !is_overdue(self, w, allowed))
             continue;
         follow(c, w);
         if (self->heals && c->healed > 0 && c->round > c->healed + allowed)
@@ -278,7 +291,7 @@ run_to_end(const study *self, world *w, course *c)
                 P2P_ETIMEDOUT,
                 "the error is %.3g in round %u, after faults until round %u; without them, the run takes %u rounds",
                 world_error(w), c->round, c->healed, self->rounds);
-        if (world_now(w) >= 40.0 * allowed * MINUTE)
+        if (is_overdue(self, w, allowed))
             return p2p_fail(P2P_ETIMEDOUT, "the sites do not end: site 0 is in round %u", c->round);
     }
     return st;

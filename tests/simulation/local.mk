@@ -30,8 +30,8 @@ simulation_CPPFLAGS = $(AM_CPPFLAGS) $(tool_cppflags)
 simulation_LDADD = libcore.la $(JANSSON_LIBS)
 simulation_LDFLAGS = $(world_ldflags)
 
-once += %D%/simulate.sh %D%/model_source_leaves.sh
-%D%/simulate.log %D%/model_source_leaves.log: simulation$(EXEEXT)
+once += %D%/simulate.sh %D%/regressions.sh
+%D%/simulate.log %D%/regressions.log: simulation$(EXEEXT)
 .PHONY: simulate
 simulate: simulation$(EXEEXT)
 	@COMMIT=$$(git -C $(srcdir) describe --always --dirty 2>/dev/null) OPENBLAS_NUM_THREADS=1 ./simulation$(EXEEXT)

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 enum { CHECKPOINT_EVERY = 50 };
-enum { LAST_ROUNDS = 2 * SITES }; /* in which a common model may not have reached all sites */
 
 /* Each site then has its own x, and their sum must be 0. */
 static int
@@ -172,7 +171,7 @@ on_report(void *user, const p2p_report *report)
         r->is_unsettled |= is_recent;
     }
     for (size_t k = 0; k < report->unconfirmed_count; k++)
-        r->lacking |= 1u << report->unconfirmed[k];
+        r->unconfirmed |= 1u << report->unconfirmed[k];
 }
 
 p2p_status

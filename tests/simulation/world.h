@@ -15,6 +15,7 @@
 #include "sim/sim_run.h"
 
 enum { SITES = 8, DIM = 6, MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
+enum { LAST_ROUNDS = 2 * SITES }; /* in which a common model may not have reached all sites */
 
 /** The constants that the problem does not tell the sites. */
 typedef enum { HIDES_NOTHING, HIDES_MU, HIDES_L_AND_MU } hiding;
@@ -35,9 +36,10 @@ typedef struct {
     p2p_end end;
     uint32_t round;
     double x[DIM];
-    unsigned absent;  /* bit i: site i has been absent */
-    unsigned lacking; /* bit i: site i was absent in the last rounds, or a notice says that it was missing */
-    int is_unsettled; /* a site has failed or returned in the last rounds */
+    unsigned absent;      /* bit i: site i has been absent */
+    unsigned lacking;     /* bit i: site i was absent in the last rounds */
+    unsigned unconfirmed; /* bit i: site i is an end of a broken link, or a notice says that it was missing */
+    int is_unsettled;     /* a site has failed or returned in the last rounds */
 } site_report;
 
 typedef struct {
@@ -54,6 +56,7 @@ typedef struct {
         p2p_data *rows;
     } data[SITES];
     site_report reports[SITES];
+    uint32_t changed_in[SITES]; /* invariants.c: round of the site at its last link-state update */
     volatile int stop;
 } world;
 

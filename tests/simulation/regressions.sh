@@ -1,0 +1,24 @@
+#!/bin/sh
+# Episodes of the random simulation that have once failed. The output is TAP.
+count=0
+while read -r part seed subject; do
+    count=$((count + 1))
+    log=$(PART=$part SEED=$seed EPISODES=1 OPENBLAS_NUM_THREADS=1 "$BUILDDIR/simulation") || {
+        echo "$log" | sed 's/^/# /'
+        printf 'not '
+    }
+    echo "ok $count - $part $seed: $subject"
+done <<END
+programs 700330 a node that rejoins asks the next neighbour for the model if the first one leaves
+links 7000489 a slow edge stays down after one of its ends has returned
+links 8000223 the same, and the other end is quarantined
+links 8000312 the same, after another edge has failed
+links 8000558 lost messages move the models of robust roots whose edges have all worked
+links 8000577 the roots of byz-ef21 have one momentum after they have followed the leader
+links 7000738 a slow site delays each hop of a ring
+links 8000404 the same, without another fault
+links 8000670 the same, with a flapping edge
+links 9000006 a site is cut off while the others end, and waits for return-timeout
+tables 8000184 a site leaves while it should forward the result of the last check
+END
+echo "1..$count"
