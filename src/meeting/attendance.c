@@ -131,6 +131,8 @@ conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
         p2pi_meeting_log(&self->meeting, P2PI_MEETING_NOTICE, "the meeting has ended, and the other nodes run");
         return start(self, out);
     }
+    if (self->last.found_node && self->journal.promise != NULL) /* the next visit begins the watch */
+        return P2P_OK;
     if (self->last.found_node && self->meeting.previous == NULL) {
         p2pi_journal_remove(&self->journal);
         return p2p_fail(P2P_EREFUSED, "the ticket has been used or is void: the swarm at %s runs already",
@@ -138,7 +140,8 @@ conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
     }
     if (self->last.was_heard || (!self->misses_inviter && self->meeting.previous == NULL))
         p2pi_meeting_log(&self->meeting, P2PI_MEETING_WARNING,
-                         "the inviter at %s does not answer: waiting until it is back, or repeats its command",
+                         "the inviter at %s does not answer: waiting until it is back. If it has begun another "
+                         "invitation, this site needs a new ticket",
                          self->ticket.address);
     self->misses_inviter |= self->last.was_heard || self->meeting.previous == NULL;
     return P2P_OK;
