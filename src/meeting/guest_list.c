@@ -121,7 +121,7 @@ p2pi_guest_list_publish(p2pi_guest_list *self, char step, const char *text)
     if (offer == NULL)
         return p2pi_fail_memory("meeting", strlen(text));
     offer[0] = step;
-    strcpy(offer + (step != 0), text);
+    strcpy(offer + 1, text);
     free(self->offer);
     self->offer = offer;
     self->offered = self->roster;
@@ -347,6 +347,8 @@ admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
         return P2PI_REFUSED_RANK;
     if (holds(self, *rank, knock))
         return P2PI_ADMITTED;
+    if (knock->stance == P2PI_GUEST_LEAVES) /* the farewell of a refused process is no claim */
+        return P2PI_REFUSED_RANK;
     return is_available(&self->places[*rank]) ? arrive(self, *rank, knock) : contest(&self->places[*rank], now);
 }
 

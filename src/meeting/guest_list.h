@@ -70,7 +70,7 @@ void p2pi_guest_list_review(p2pi_guest_list *self, double now);
 /** Get the next ticket that must be shown. *out is NULL if there is none. P2P_EREFUSED: no spare ticket is left. */
 p2p_status p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticket **out);
 
-/** Replace the offer by a copy of the text, with `step` in front unless it is 0. P2P_ENOMEM. */
+/** Replace the offer by a copy of the text, with `step` in front. P2P_ENOMEM. */
 p2p_status p2pi_guest_list_publish(p2pi_guest_list *self, char step, const char *text);
 /** Returns 1 if the site is present and approved, and has the offer. */
 int p2pi_guest_list_has_offer(const p2pi_guest_list *self, size_t rank);

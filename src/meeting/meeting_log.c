@@ -1,9 +1,12 @@
 #include "meeting/meeting_log.h"
 
+#include "base/clock.h"
 #include "base/fail.h"
 #include "base/text.h"
 
 #include <p2popt/unstable/swarm_details.h>
+
+enum { LONG_WAIT = 120 /* seconds */ };
 
 void
 p2pi_meeting_log(const p2p_meeting *meeting, int level, const char *format, ...)
@@ -29,6 +32,15 @@ p2pi_meeting_log_swarm(const p2p_meeting *meeting, const p2p_swarm *swarm)
                          p2p_swarm_public_key(swarm, rank));
     p2pi_meeting_log(meeting, P2PI_MEETING_NOTICE, "swarm code %s: all sites must see this code",
                      p2p_swarm_code(swarm).s);
+}
+
+void
+p2pi_meeting_remind(const p2p_meeting *meeting, double began, int *has_reminded)
+{
+    if (!*has_reminded && (*has_reminded = p2pi_clock() - began > LONG_WAIT))
+        p2pi_meeting_log(meeting, P2PI_MEETING_WARNING,
+                         "ranks are still missing after %d s: start them, or end this wait by Ctrl-C or SIGTERM",
+                         LONG_WAIT);
 }
 
 p2p_status

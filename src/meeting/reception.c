@@ -120,7 +120,7 @@ code_of(const reception *self, size_t rank)
 static void
 log_agreement(const reception *self, size_t rank)
 {
-    const int step = self->config->shares_secret ? P2PI_STEP_SETTINGS : self->list.offer[0];
+    const int step = self->list.offer[0];
 
     if (step == P2PI_STEP_SETTINGS || step == P2PI_STEP_MEMBERS)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s%s has %s: %zu of %zu sites are ready",
@@ -365,13 +365,15 @@ fail_late(const reception *self)
 static p2p_status
 gather(reception *self)
 {
-    const double until = p2pi_clock() + self->config->seconds;
+    const double began = p2pi_clock();
+    int has_reminded = !self->config->shares_secret;
     p2p_status st;
 
     while ((st = p2pi_meeting_wait(self->meeting)) == P2P_OK && (st = advance(self)) == P2P_OK &&
            self->cards == NULL) {
-        if (p2pi_clock() > until)
+        if (p2pi_clock() - began > self->config->seconds)
             return fail_late(self);
+        p2pi_meeting_remind(self->meeting, began, &has_reminded);
         receive(self);
     }
     return st;

@@ -2,6 +2,7 @@
 
 #include "base/fail.h"
 #include "base/host.h"
+#include "meeting/proposal.h"
 #include "meeting/reception.h"
 #include "meeting/visit.h"
 #include "transport/host_name.h"
@@ -29,15 +30,18 @@ derive(const char *secret, p2p_identity *door, p2pi_ticket *ticket)
     sodium_memzero(bytes, sizeof bytes);
 }
 
+/* A rank may have failed since its first answer, so all ranks answer again when the last one has arrived. */
 static p2p_status
 give_note(void *user, p2pi_guest_list *list, int *is_done)
 {
     const p2pi_secret_meeting *c = user;
+    const char *note = c->note != NULL ? c->note : "";
 
     if (list->offer == NULL || list->offered != list->roster)
-        return p2pi_guest_list_publish(list, 0, c->note != NULL ? c->note : "");
-    *is_done = p2pi_guest_list_all_agree(list);
-    return P2P_OK;
+        return p2pi_guest_list_publish(list, P2PI_STEP_SETTINGS, note);
+    if (!p2pi_guest_list_all_agree(list) || (*is_done = list->offer[0] == P2PI_STEP_PROMISE))
+        return P2P_OK;
+    return p2pi_guest_list_publish(list, P2PI_STEP_PROMISE, note);
 }
 
 static p2p_status
@@ -46,10 +50,10 @@ take_note(void *user, const char *offer, size_t rank, size_t nodes, int again)
     const p2pi_secret_meeting *c = user;
 
     (void)rank, (void)nodes, (void)again;
-    if (c->note_out == NULL)
+    if (c->note_out == NULL || offer[0] == '\0')
         return P2P_OK;
     free(*c->note_out);
-    return (*c->note_out = strdup(offer)) != NULL ? P2P_OK : p2pi_fail_memory("meeting", strlen(offer));
+    return (*c->note_out = strdup(offer + 1)) != NULL ? P2P_OK : p2pi_fail_memory("meeting", strlen(offer));
 }
 
 static p2p_status

@@ -29,7 +29,7 @@ typedef struct {
     p2pi_news news;
     double began, knocked, heard; /* heard: 0 before the first reply */
     double failing_since;         /* of the handshakes. 0: the last one has not failed */
-    int is_connected, is_over, has_warned;
+    int is_connected, is_over, has_warned, has_reminded;
     char *offer; /* NULL: none yet */
     int was_asked;
     size_t rank, nodes, ready;
@@ -273,6 +273,7 @@ check_rank_0(visit *self, double now)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_WARNING, "waiting for rank 0 at %s, for up to %s", self->address,
                          p2p_quantity_format(P2P_TIME, self->config->seconds).s);
     }
+    p2pi_meeting_remind(self->meeting, self->began, &self->has_reminded);
     if (now - self->began < self->config->seconds)
         return P2P_OK;
     return p2p_fail(P2P_ETIMEDOUT, "%s: %s after %s: check the %s, or raise connect-timeout", self->address,

@@ -94,14 +94,17 @@ other_secret() {
 check "a wrong secret or number of ranks is refused, and the meeting continues" other_secret
 
 # A refusal shows that the other process has the place. Rank 2 arrives while the dead one still has it.
+# restarted NAME SECONDS COMMAND...: in these seconds, the live process agrees again. The command precedes the restart.
 restarted() {
-    enter restarted && rank 0 3 --data sample:heart && rank 1 3 --data sample:heart && mv 1.log twin.log && twin=$pid1 &&
+    enter "$1" && rank 0 3 --data sample:heart && rank 1 3 --data sample:heart && mv 1.log twin.log && twin=$pid1 &&
         rank 1 3 --data sample:heart && wait_for 120 grep -q "another process has the same rank" 1.log twin.log ||
         show || return 1
+    sleep "$2" && shift 2
     kill -9 $twin $pid1 2>/dev/null
-    rank 2 3 --data sample:heart && rank 1 3 --data sample:heart && end_with 0 $pid0 $pid1 $pid2
+    rank 2 3 --data sample:heart && "$@" && rank 1 3 --data sample:heart && end_with 0 $pid0 $pid1 $pid2
 }
-check "a rank replaces its dead self, and a second live process is refused" restarted
+check "a rank replaces its dead self, and a second live process is refused" restarted early 0 true
+check "no swarm starts with the key of a dead rank" restarted late 2 logs 0 "node 1.* does not answer$"
 
 # refused TEXT VARIABLES [OPTION]...: one line, and status 2.
 refused() {
