@@ -123,6 +123,7 @@ class Meeting:
         return lib.P2P_OK if self._answers[0] else lib.p2p_fail(lib.P2P_EREFUSED, b"this site has declined")
 
     def _run(self, function: Any, *arguments: Any) -> tuple[int, Seat]:
+        _say("Ctrl-C ends the wait for the other sites")
         with concurrent.futures.ThreadPoolExecutor(1) as thread:
             try:
                 result = thread.submit(self._meet, function, *arguments)

@@ -31,9 +31,8 @@ find_table(short_form *self, const char *file)
     return p2p_data_buffer(given.s, &self->path, &fd);
 }
 
-/* The folder has the name of the file without its suffixes. */
-static void
-name_output(short_form *self, const char *file)
+void
+short_form_name_output(short_form *self, const char *file)
 {
     const char *name = file + strlen(file);
     size_t length;
@@ -51,7 +50,7 @@ short_form_name_table(const command *cmd, short_form *self, const char *file)
 
     if (st != P2P_OK)
         exit(command_failure(cmd, st));
-    name_output(self, file);
+    short_form_name_output(self, file);
 }
 
 /* Returns NULL if the command line is no short form. */
@@ -89,7 +88,7 @@ short_form_choose(const command *cmd, short_form *self, int argc, char **argv, c
     };
     if ((st = find_table(self, file)) != P2P_OK || (st = p2p_table_choose(&self->choice)) != P2P_OK)
         exit(command_failure(cmd, st));
-    name_output(self, file);
+    short_form_name_output(self, file);
     *data = self->choice.data_spec.s;
     *problem = self->choice.problem_spec.s;
 }

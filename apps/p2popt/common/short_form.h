@@ -35,6 +35,9 @@ void short_form_choose(const command *cmd, short_form *self, int argc, char **ar
  */
 int short_form_take(const command *cmd, short_form *self, int argc, char **argv, p2p_swarm *swarm, size_t *nodes);
 
+/** Set only `output`, from the name of the file without its suffixes. The file need not exist. */
+void short_form_name_output(short_form *self, const char *file);
+
 /** Set only `path` and `output`, for a table whose options are chosen elsewhere. An error ends the process. */
 void short_form_name_table(const command *cmd, short_form *self, const char *file);
 

@@ -157,6 +157,10 @@ read_arguments(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
         return;
     if (p->nodes == 0)
         exit(command_usage_error(&p->cmd, "--nodes is missing"));
+    p->has_table =
+        site_meeting_is_restart(&p->site, &p->table, optind < argc ? argv[optind] : p2p_swarm_get(swarm, "data"));
+    if (p->has_table)
+        return;
     take_table(p, swarm, argc, argv);
     swarm_arguments_check(&p->cmd, swarm);
 }

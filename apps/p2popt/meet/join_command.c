@@ -66,7 +66,9 @@ join_with_ticket(site_meeting *site, int argc, char **argv)
         take_ticket(ticket, argv[optind]);
     site_meeting_identify(site, ticket);
     if (++optind < argc) {
-        short_form_name_table(&join_command, &table, argv[optind++]);
+        if (!site_meeting_is_restart(site, &table, argv[optind]))
+            short_form_name_table(&join_command, &table, argv[optind]);
+        optind++;
         site->meeting.data = table.path.s;
     }
     command_no_operands(&join_command, argc, argv);

@@ -88,10 +88,11 @@ p2p_status
 site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run, json_t *options)
 {
     char directory[4096];
-    json_t *record = json_pack("{s:o?, s:o?, s:o, s:s, s:s, s:s, s:b}", "directory",
+    json_t *record = json_pack("{s:o?, s:o?, s:o, s:s, s:s, s:s, s:b, s:i}", "directory",
                                json_string(getcwd(directory, sizeof directory)), "folder", json_string(self->path),
                                "options", options, "command", run->command, "code", p2p_swarm_code(swarm).s,
-                               "earlier_model", stamp_of(self->model).s, "allow_unmasked", run->allow_unmasked);
+                               "earlier_model", stamp_of(self->model).s, "allow_unmasked", run->allow_unmasked,
+                               "earlier_sites", run->earlier_sites);
     char *text = json_dumps(record, JSON_INDENT(2));
     const p2p_status st = text != NULL ? output_write(self->record, text, strlen(text))
                                        : p2p_fail(P2P_ENOMEM, "%s: no memory", self->record);
@@ -120,18 +121,16 @@ site_folder_is_interrupted(const site_folder *self, site_run *run)
     json_t *record = json_load_file(self->record, 0, NULL);
     const char *hash, *code, *earlier;
     p2p_swarm *swarm = NULL;
-    int allow_unmasked;
-    const int is_interrupted = json_unpack(record, "{s:s, s:s, s:s, s:b}", "command", &hash, "code", &code,
-                                           "earlier_model", &earlier, "allow_unmasked", &allow_unmasked) == 0 &&
-                               strcmp(hash, run->command) == 0 &&
-                               p2p_swarm_read(&swarm, self->description) == P2P_OK &&
-                               strcmp(code, p2p_swarm_code(swarm).s) == 0 && *p2p_swarm_get(swarm, "data") != '\0' &&
-                               !has_result(self, earlier) && !folder_is_locked(self->path);
+    site_run saved = *run;
+    const int is_interrupted =
+        json_unpack(record, "{s:s, s:s, s:s, s:b, s:i}", "command", &hash, "code", &code, "earlier_model", &earlier,
+                    "allow_unmasked", &saved.allow_unmasked, "earlier_sites", &saved.earlier_sites) == 0 &&
+        strcmp(hash, run->command) == 0 && p2p_swarm_read(&swarm, self->description) == P2P_OK &&
+        strcmp(code, p2p_swarm_code(swarm).s) == 0 && *p2p_swarm_get(swarm, "data") != '\0' &&
+        !has_result(self, earlier) && !folder_is_locked(self->path);
 
-    if (is_interrupted) {
-        run->allow_unmasked = allow_unmasked;
-        run->earlier_sites = strtoul(p2p_swarm_get(swarm, "previous"), NULL, 10);
-    }
+    if (is_interrupted)
+        *run = saved;
     p2p_swarm_destroy(&swarm);
     json_decref(record);
     return is_interrupted;

@@ -75,7 +75,7 @@ site_generation_begin(site_meeting *site)
         exit(command_failure(site->cmd, st));
     site_meeting_inherit(site, options);
     site_meeting_open(site, 0);
-    if ((st = site_check_node(&site->node, is_running(site))) != P2P_OK)
+    if (!site->resumes && (st = site_check_node(&site->node, is_running(site))) != P2P_OK)
         exit(command_failure(site->cmd, st));
 }
 
@@ -147,7 +147,7 @@ site_generation_run(site_meeting *site)
     if (site->node.saving.start == NULL && has_model(site))
         site->node.saving.start = site->folder.model;
     if (site->node.saving.folder != NULL) {
-        snprintf(checkpoints, sizeof checkpoints, "%s/after-%zu-sites", site->node.saving.folder,
+        snprintf(checkpoints, sizeof checkpoints, "%s/after-%d-sites", site->node.saving.folder,
                  site->run.earlier_sites);
         site->node.saving.folder = checkpoints;
     }

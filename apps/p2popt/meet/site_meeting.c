@@ -171,6 +171,14 @@ forget_meeting(const site_meeting *self)
     certificate_remove(self->folder.new_certificate);
 }
 
+int
+site_meeting_is_restart(site_meeting *self, short_form *table, const char *file)
+{
+    short_form_name_output(table, file);
+    return site_folder_name(&self->folder, self->output != NULL ? self->output : table->output) == P2P_OK &&
+           site_folder_is_interrupted(&self->folder, &self->run);
+}
+
 static void
 resume(site_meeting *self)
 {
@@ -193,9 +201,9 @@ site_meeting_open(site_meeting *self, int stdin_is_used)
     self->review.has_terminal = !self->yes && dialogue_open(stdin_is_used);
     if (!self->yes && !self->review.has_terminal)
         exit(command_usage_error(self->cmd, "there is no terminal for the questions: expected one, or --yes"));
-    st = saving_prepare(&self->node.saving, &(p2p_node_config){ 0 });
-    saving_clear(&self->node.saving);
     resume(self);
+    st = self->resumes ? P2P_OK : saving_prepare(&self->node.saving, &(p2p_node_config){ 0 });
+    saving_clear(&self->node.saving);
     signals_watch_once();
     signals_ignore_broken_pipes(); /* a script may read only the first tickets */
     if (st != P2P_OK)
@@ -240,8 +248,8 @@ site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
         exit(command_failure(self->cmd, st));
     site_meeting_open(self, stdin_is_used);
     if ((!self->resumes && (st = site_folder_check_unused(&self->folder)) != P2P_OK) ||
-        (st = site_folder_claim(&self->folder)) != P2P_OK || (st = site_check_node(&self->node, 0)) != P2P_OK ||
-        (!self->resumes && (st = save_key(self)) != P2P_OK))
+        (st = site_folder_claim(&self->folder)) != P2P_OK ||
+        (!self->resumes && ((st = site_check_node(&self->node, 0)) != P2P_OK || (st = save_key(self)) != P2P_OK)))
         exit(command_failure(self->cmd, st));
 }
 
@@ -252,7 +260,7 @@ write_folder(site_meeting *self, const p2p_swarm *swarm)
     p2p_status st;
 
     self->run.allow_unmasked = self->node.site.allow_unmasked;
-    self->run.earlier_sites = p2p_swarm_size(self->previous);
+    self->run.earlier_sites = (int)p2p_swarm_size(self->previous);
     if ((st = site_folder_record(&self->folder, swarm, &self->run, lasting_options(self))) != P2P_OK)
         return st;
     st = self->previous != NULL ? site_folder_archive(&self->folder, self->previous)
@@ -260,12 +268,27 @@ write_folder(site_meeting *self, const p2p_swarm *swarm)
     return st == P2P_OK ? p2p_swarm_write(swarm, self->folder.description) : st;
 }
 
+/* The other sites are starting their nodes. A swarm without tables has none yet. */
+static void
+withdraw(const site_meeting *self, p2p_swarm *swarm, p2p_status status)
+{
+    p2p_node_config config = { .size = sizeof config,
+                               .swarm = swarm,
+                               .identity = &self->identity,
+                               .listen = self->node.listen,
+                               .listen_fd = self->meeting.listen_fd };
+
+    if (*p2p_swarm_get(swarm, "data") != '\0' &&
+        p2p_swarm_rank_of(swarm, self->identity.public_key, &config.rank) == P2P_OK)
+        p2p_node_withdraw(&config, status);
+}
+
 int
 site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status)
 {
     dialogue_interrupt();
-    if (status == P2P_OK && *swarm != NULL)
-        status = write_folder(self, *swarm);
+    if (status == P2P_OK && *swarm != NULL && ((status = write_folder(self, *swarm)) != P2P_OK || signals_stopped()))
+        withdraw(self, *swarm, status != P2P_OK ? status : P2P_EUSER);
     if (status == P2P_OK || access(self->folder.journal, F_OK) != 0)
         forget_meeting(self);
     else
@@ -299,11 +322,33 @@ print_restart(site_meeting *self)
     fputs(node->saving.folder != NULL ? " --resume-if-any\n" : "\n", stderr);
 }
 
+/* The other sites have confirmed the members, so only a new meeting can replace one. */
+static const char *
+remedy_of(const site_meeting *self)
+{
+    static char text[2 * sizeof self->folder.description + 256];
+    const site_folder *folder = &self->folder;
+
+    if (self->run.earlier_sites > 0)
+        snprintf(text, sizeof text,
+                 "if a new site never returns, return to the earlier generation: end this command, and rename "
+                 "%s/swarm-%d.yaml to %s. Then --into works again",
+                 folder->path, self->run.earlier_sites, folder->description);
+    else
+        snprintf(text, sizeof text,
+                 "if a site never returns, the others meet again: end this command, delete %s, and %s",
+                 folder->description,
+                 strcmp(self->cmd->name, "invite") == 0 ? "repeat the command with --force for new tickets"
+                                                        : "join with --force and a new ticket");
+    return text;
+}
+
 int
 site_meeting_run_node(site_meeting *self)
 {
     node_request *node = &self->node;
 
+    node->remedy = remedy_of(self);
     node->description = self->folder.description;
     node->certificate = self->folder.certificate;
     node->output = self->folder.path;

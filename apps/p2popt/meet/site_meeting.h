@@ -2,6 +2,7 @@
 #ifndef SITE_MEETING_H
 #define SITE_MEETING_H
 
+#include "common/short_form.h"
 #include "meet/offer_review.h"
 #include "meet/site_checks.h"
 #include "meet/site_folder.h"
@@ -76,6 +77,13 @@ void site_meeting_inherit(site_meeting *self, const json_t *options);
 
 /** The question `confirm` of p2p_meeting. */
 p2p_status site_meeting_confirm(void *self, p2p_swarm *swarm, size_t rank, int again);
+
+/**
+ * Returns 1 if the command only restarts its node. It must then leave the table to the node, which withdraws if it fails.
+ *
+ * @param file the table, which names the default of --output.
+ */
+int site_meeting_is_restart(site_meeting *self, short_form *table, const char *file);
 
 /** Check the options, and set the common callbacks and `resumes`. An error ends the process. */
 void site_meeting_open(site_meeting *self, int stdin_is_used);

@@ -41,8 +41,11 @@ on_hangup(int number)
 p2p_status
 log_file_open(const char *path)
 {
+    if (path == NULL || file != NULL)
+        return P2P_OK;
     file = path;
-    before = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    if (before < 0)
+        before = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     if (!take_over()) {
         file = NULL;
         return p2p_fail(P2P_EIO, "log %s: %s", path, strerror(errno));

@@ -6,7 +6,7 @@
 
 enum { LOG_TIME = 24 };
 
-/** Append to the file from now on, and reopen it at every SIGHUP. Once in a process. P2P_EIO. */
+/** Append to the file from now on, and reopen it at every SIGHUP. NULL and a second call do nothing. P2P_EIO. */
 p2p_status log_file_open(const char *path);
 
 /** The last words of a process: they go to the file, and standard error is again what it was, for the same there. */

@@ -34,6 +34,8 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { LONG_WAIT = 120 /* seconds */ };
+
 typedef struct {
     node_request *request;
     p2p_swarm *swarm;
@@ -311,10 +313,30 @@ on_ask(void *user)
 }
 
 static void
+log_remedy(node_run *run)
+{
+    if (run->request->remedy != NULL)
+        on_log(run, 1, run->request->rank, run->request->remedy);
+    run->request->remedy = NULL;
+}
+
+/* A site that is not a neighbour delays only the start. */
+static int
+misses_site(const p2p_health *health, const p2p_neighbour *neighbours)
+{
+    for (size_t i = 0; i < health->neighbours; i++)
+        if (neighbours[i].state == P2P_NEIGHBOUR_ABSENT && neighbours[i].seconds > LONG_WAIT)
+            return 1;
+    return !health->running && health->seconds > LONG_WAIT;
+}
+
+static void
 on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
 {
     node_run *run = user;
 
+    if (health->end == P2P_END_NONE && misses_site(health, neighbours))
+        log_remedy(run);
     if (has_rounds) /* a node that waits for other sites does not hang */
         service_works();
     dashboard_health(run->request->page.board, health, neighbours);
@@ -427,9 +449,10 @@ prepare_files(node_run *run, p2p_node_config *config)
 {
     node_request *request = run->request;
     const int is_second = request->output != NULL && !request->is_launched && folder_is_locked(request->output);
-    p2p_status st = saving_prepare(&request->saving, config);
+    p2p_status st = log_file_open(request->log);
 
-    if (st == P2P_OK && (st = open_folders(run)) == P2P_OK && config->values)
+    if (st == P2P_OK && (st = saving_prepare(&request->saving, config)) == P2P_OK &&
+        (st = open_folders(run)) == P2P_OK && config->values)
         st = node_validation_open(&run->validation, run->swarm);
     if (st != P2P_OK && !is_second && request->report_fd < 0)
         p2p_node_withdraw(config, st);
@@ -490,8 +513,8 @@ run_node(node_run *run)
         withdraw_node(config, st);
     p2p_identity_clear(&identity);
     p2p_identity_clear(&run->request->launch.place.identity);
-    if (st == P2P_OK)
-        st = p2p_node_run(node);
+    if (st == P2P_OK && (st = p2p_node_run(node)) == P2P_ETIMEDOUT && !has_rounds)
+        log_remedy(run);
     return st;
 }
 
@@ -582,12 +605,10 @@ dry_run(node_run *run)
 static int
 real_run(node_run *run)
 {
-    p2p_status st;
-
     if (run->request->report_fd >= 0 || run->request->is_quiet)
         progress_quiet();
-    st = run->request->log != NULL ? log_file_open(run->request->log) : P2P_OK;
-    return conclude(run, st == P2P_OK ? run_node(run) : st);
+    log_file_open(run->request->log); /* prepare_files repeats a failure, when the node can withdraw */
+    return conclude(run, run_node(run));
 }
 
 int

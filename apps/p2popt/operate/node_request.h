@@ -41,6 +41,7 @@ typedef struct {
     int is_launched; /* a launcher gives the rank, and the node makes its key */
     int is_quiet;    /* only warnings and errors are printed, because rank 0 reports the run */
     node_launch launch;
+    const char *remedy; /* for a site that never returns. The log gets it after a long wait. NULL: none */
 
     /* p2popt run sets these. */
     int report_fd; /* -1: the node runs alone */
