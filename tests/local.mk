@@ -170,6 +170,10 @@ TESTS += %D%/swarm/transports.sh
 .PHONY: check-sites
 check-sites:
 	FAULTS=long $(MAKE) check TESTS="%D%/swarm/site_faults.sh %D%/swarm/addresses.sh"
+# Each fault at each step of a meeting and its run, and 300 runs without a fault: about an hour.
+.PHONY: check-meetings
+check-meetings:
+	FAULTS=long $(MAKE) check TESTS=%D%/swarm/meeting_faults.sh
 EXTRA_DIST += %D%/sites_lib.sh %D%/meeting_lib.sh %D%/outbound_lib.sh %D%/readme_lib.sh
 EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt
 

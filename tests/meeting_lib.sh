@@ -1,9 +1,11 @@
 # Sites that meet with tickets. Sourced after swarm_lib.sh and sites_lib.sh. Site RANK works in the folder RANK.
-# shellcheck shell=sh disable=SC2154 # It shares variables with the script that sources it.
+# shellcheck shell=sh disable=SC2034,SC2154 # It shares variables with the script that sources it.
 
 # pooled_fit SITES write, or pooled_fit SITES check COEFFICIENTS.CSV
 pooled_fit() { SITES=$1 python3 "$SRCDIR/tests/swarm/sites/pooled_fit.py" "$2" "${3-}"; }
-# For a site that restarts. Another suite could take a default port in the meantime.
+# Each suite has its own loopback address. Another suite could otherwise take the port of a site that restarts.
+loopback=127.254.$(($$ / 256 % 256)).$(($$ % 256))
+here="--host $loopback"
 free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
 
 show_logs() {

@@ -4,6 +4,7 @@
 . "$SRCDIR/tests/sites_lib.sh"
 . "$SRCDIR/tests/meeting_lib.sh"
 pidnew='' # `start` sets it
+guest_host=$here
 
 pooled_fit 5 write || exit 99
 
@@ -11,7 +12,7 @@ pooled_fit 5 write || exit 99
 guest() {
     rank=$1 line=$(ticket "$3" "$2.log") || show_logs || return 1
     shift 3
-    start "$rank" "$rank" p2popt join "$line" mine.csv --yes --name "site$rank" "$@"
+    start "$rank" "$rank" p2popt join "$line" mine.csv --yes --name "site$rank" $guest_host "$@"
 }
 # three OPTION...: the first generation. Its guests have the options $first and $second.
 three() {
@@ -29,7 +30,7 @@ is_optimum() {
 # One member is early, and runs its command in another directory.
 after_the_end() {
     first="--limits rows=85 --web --allow-missing --log-level notice" second=
-    scene ended && three --host "127.0.0.1:$(free_port)" && all_exit 0 1 2 &&
+    scene ended && three $here && all_exit 0 1 2 &&
         is_optimum 3 && code=$(sed -n 's/.*swarm code \([a-z2-7-]*\).*/\1/p' 0.log) || return 1
     start 1 . p2popt join --into 1/mine-model --yes && logs 1 "waiting for an invitation" &&
         start 0 0 p2popt invite --into mine-model --yes && guest 3 0 1 && exits 3 2 &&
@@ -88,12 +89,12 @@ while_running() {
     for rank in 1 2 3; do start "next$rank" $rank p2popt join --into mine-model --yes; done
     all_exit 0 1 approval 3 new next1 next2 next3 4 && is_optimum 5 && said next1.log "changes method from"
 }
-running() { scene running && while_running --host "127.0.0.1:$(free_port)"; }
+running() { scene running && while_running $here; }
 check "a running swarm goes on until all agree, and --follow agrees only to new sites" running
 
 robust() {
     scene robust && set -- --allow-unmasked --allow-missing &&
-        start 0 0 p2popt invite --nodes 4 mine.csv --label outcome --yes --host "127.0.0.1:$(free_port)" --tolerate 1 \
+        start 0 0 p2popt invite --nodes 4 mine.csv --label outcome --yes $here --tolerate 1 \
             --problem logistic:lambda=0.1 --rounds 4000000000 --report-every 500 "$@" &&
         guest 1 0 1 --follow "$@" && guest 2 0 2 "$@" && guest 3 0 3 "$@" && together &&
         said 1.log "follow does nothing in a robust swarm" || return 1
@@ -103,6 +104,6 @@ robust() {
 }
 check "each site of a robust swarm approves, and stops its own node" robust
 
-at_relay() { scene relay && local_relay && while_running --relay "127.0.0.1:$port" && ! grep tcp:// 4/mine-model/swarm.yaml; }
+at_relay() { scene relay && guest_host='' && local_relay && while_running --relay "127.0.0.1:$port" && ! grep tcp:// 4/mine-model/swarm.yaml; }
 check_with_relay "so does a swarm whose sites reach only a relay" at_relay
 plan

@@ -1,26 +1,32 @@
 #!/bin/sh
-# Meetings with faults. MEETING_STEPS=all tries each fault at each saved step, and MEETING_SENDS=1 at each message too.
+# Meetings and runs with faults. With FAULTS=long, each fault happens at each step, and 300 runs have no fault.
 . "$SRCDIR/tests/swarm_lib.sh"
 
-${CC:-cc} -shared -fPIC -o fault_at_step.so "$SRCDIR/tests/swarm/meeting/fault_at_step.c" || exit 99
+${CC:-cc} -shared -fPIC -o fault_at_step.so "$SRCDIR/tests/swarm/meeting/fault_at_step.c" -ldl || exit 99
 export ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0"
 meeting() { python3 "$SRCDIR/tests/swarm/meeting/meetings.py" "$@"; }
 
 check "a guest that reboots continues with the same command" meeting reboot returns
 check "another site replaces a guest that never returns" meeting reboot replaced
 check "after the meeting, the same command restarts the node" meeting restart
+check "the guests find the node of an inviter that has failed after its decision" meeting lost_decision
+check "if a guest fails for good after its promise, the advice leads to a swarm" meeting lost_for_good first
+check "so in a new generation" meeting lost_for_good next
+check "a restart without the table or the log withdraws the site" meeting failed_restart
+check "so does a full disk at the end of the meeting" meeting full_folder
+check "ranks that wait for long say how to end it" meeting missing_rank
 check "no number leaves before the operator has confirmed the members" meeting consent
 check "a script names the keys that it expects" meeting expected_keys
 check "an edge that does not work is named, and costs neither masks nor tickets" meeting blocked_edge
 check "a wrong option of the node shows before the meeting" meeting early_options
 check "a level of another site has no control characters" meeting plain_levels
-if [ "${MEETING_STEPS-}" = all ]; then
-    for party in inviter guest into-inviter into-member into-guest; do
-        check "$party: each fault at each step" meeting steps $party kill,cut,full
-    done
+if [ "${FAULTS-}" = long ]; then
+    check "each fault of each party at each file and each message" meeting all_steps
+    check "300 runs under load have no hang" meeting plain 300
 else
-    check "a crash or a full disk at some steps" meeting steps inviter,guest kill,full 4 3
-    check "so in a new generation" meeting steps into-inviter,into-member kill 2 4
-    check "a guest misses the last message" meeting steps guest cut 4 9
+    check "faults at some steps of a meeting and its run" meeting steps inviter,kill,meeting:3 \
+        inviter,kill,model.json:1 guest,full,meeting:2 guest,cut,meeting:2 guest,kill,message:50 guest,full,model.json:1
+    check "so in a new generation" meeting steps into-inviter,kill,swarm.yaml:1 into-member,full,meeting:1 \
+        into-guest,cut,message:20
 fi
 plan

@@ -6,7 +6,7 @@
 pidflood='' pidweb='' # `start` sets them
 
 pooled_fit 3 write || exit 99
-here="--host 127.0.0.1" via=
+via=
 
 invite() { start 0 0 sh -c 'exec "$@" >../tickets' sh $via p2popt invite mine.csv --label outcome --yes --name ulm "$@"; }
 # join RANK NUMBER-OF-THE-TICKET [OPTION]...
@@ -109,10 +109,10 @@ flood() {
 import socket, sys, time
 held = []
 while True:
-    held = held[-200:] + [socket.create_connection(("127.0.0.1", sys.argv[1]), source_address=("127.0.0.2", 0))]
+    held = held[-200:] + [socket.create_connection(tuple(sys.argv[1:]), source_address=("127.0.0.2", 0))]
     if held[-1].fileno() % 2:
         held[-1].send(b"GET / HTTP/1.0\r\n\r\n")
-    time.sleep(0.02)' "$(port_of "$(ticket 1)")"
+    time.sleep(0.02)' $loopback "$(port_of "$(ticket 1)")"
     logs 0 "strangers flood" && join 2 3 && join 1 5 && has_pooled_fit && is "$(grep -c flood 0.log)" 1 warnings
 }
 check "the invitation goes on during a flood, and gives the pooled fit" flood
@@ -135,7 +135,7 @@ restart() {
     scene restart && printf '1 0\n0 2\n' >0/net.edges &&
         invite --nodes 3 $here --topology file:net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 \
             --report-every 50 --round-timeout 2 --allow-unmasked --allow-missing --control control &&
-        join 1 1 --allow-unmasked --allow-missing && join 2 2 --allow-unmasked --allow-missing $here:"$(free_port)" &&
+        join 1 1 --allow-unmasked --allow-missing && join 2 2 --allow-unmasked --allow-missing $here &&
         together && said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "runs already" "$(ticket 1)" 1/mine.csv || return 1
     kill -9 $pid2 && ends $pid2 60 && start 2 2 sh -c "exec $(sed -n 's/.*to restart this site: //p' 2.log)" && together &&
         p2popt stop 0/control && exits 0 0 && exits 1 0 && exits 2 0
@@ -190,7 +190,7 @@ check "the node of join --follow shows no progress, and leaves after a signal to
 via=
 
 late_start() {
-    scene late && invite --nodes 3 $here && join 1 1 && join 2 2 --dry-run $here:"$(free_port)" && exits 2 0 &&
+    scene late && invite --nodes 3 $here && join 1 1 && join 2 2 --dry-run $here && exits 2 0 &&
         [ ! -s 2/mine-model/sent.jsonl ] &&
         mv 2.log dry.log && start 2 2 sh -c "exec $(sed -n 's/.*to start this site: //p' dry.log)" && exits 2 0 &&
         exits 0 0 && pooled_fit 3 check 2/mine-model/coefficients.csv

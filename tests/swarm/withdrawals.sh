@@ -6,7 +6,7 @@
 
 pooled_fit 3 write || exit 99
 has_model() { wait_for 60 test -s "$1/mine-model/model.json" || show_logs; }
-guest() { start "$1" "$1" p2popt join "$(ticket "$1")" mine.csv --yes --name "$2" --host "127.0.0.1:$(free_port)"; }
+guest() { start "$1" "$1" p2popt join "$(ticket "$1")" mine.csv --yes --name "$2" $here; }
 
 # The inviter would serve for 20 minutes.
 lost_receipts() {

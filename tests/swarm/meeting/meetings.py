@@ -6,13 +6,17 @@ import os
 import pathlib
 import pty
 import random
+import re
 import select
-import signal
+import shutil
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
+import threading
 import time
+import traceback
 
 PATIENCE = 120
 HOSTS = itertools.count(2)
@@ -22,15 +26,18 @@ def until(test):
     end = time.monotonic() + PATIENCE
     while not (result := test()):
         assert time.monotonic() < end, "the wait has no end"
-        time.sleep(0.05)
+        time.sleep(0.1)
     return result
 
 
 class Site:
     """A folder with a table. Its own loopback address keeps its port free while it restarts."""
 
+    words, env = (), {}
+    log = ""  # of its last start. It is no file, because the disk may be full
+
     def __init__(self, root, name, ward="west"):
-        self.name, self.folder, self.process = name, root / name, None
+        self.name, self.folder, self.process, self.lines = name, root / name, None, []
         number = next(HOSTS)
         self.host = f"127.{1 + os.getpid() % 250}.{number // 250}.{1 + number % 250}"
         self.folder.mkdir()
@@ -38,14 +45,38 @@ class Site:
         rows = [(draw.gauss(0, 1), draw.choice(["east", "west", ward])) for _ in range(120)]
         lines = "".join(f"{x:.3f},{w},{int(x + draw.gauss(0, 2) > 0)}\n" for x, w in rows)
         (self.folder / "t.csv").write_text("x,ward,y\n" + lines, encoding="utf-8")
+        self.clock = open(self.folder / "clock", "w+b", buffering=0)
+        self.skipped = 0
+        self.skip(0)
 
-    def start(self, *words, fault=None, **streams):
+    def skip(self, seconds):
+        """Advance the clock of the site."""
+        self.skipped += seconds
+        os.pwrite(self.clock.fileno(), struct.pack("i", self.skipped), 0)
+
+    def start(self, *words, **streams):
+        """Without words, repeat the command. `env` holds for one start."""
         self.kill()
-        self.words = words or self.words
-        with open(self.folder / "log", "a") as log:
-            streams = streams or dict(stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-            command = [os.environ["P2POPT"], *self.words]
-            self.process = subprocess.Popen(command, cwd=self.folder, env={**os.environ, **(fault or {})}, **streams)
+        self.words, self.log = words or self.words, ""
+        env = dict(os.environ, LD_PRELOAD=os.path.abspath("fault_at_step.so"), **self.env)
+        streams = streams or dict(stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.reader = threading.Thread(target=self.read_log)
+        self.process = subprocess.Popen([os.environ["P2POPT"], *self.words], cwd=self.folder, env=env, **streams)
+        self.env = {}
+        self.reader.start()
+
+    def read_log(self):
+        for line in self.process.stdout or ():
+            self.log += line.decode(errors="replace")
+            self.lines.append(line.decode(errors="replace").rstrip("\n"))
+
+    def status(self):
+        """None while the command runs. Afterwards, the log is complete."""
+        return None if self.reader.is_alive() else self.process.poll()
+
+    def ends(self):
+        until(lambda: self.status() is not None)
+        return self.status()
 
     def invite(self, *words, **options):
         words = ("invite", "--nodes", "3", "t.csv", "--label", "y", "--yes", *words)
@@ -58,17 +89,26 @@ class Site:
         if self.process:
             self.process.kill()
             self.process.wait()
+            self.reader.join()
 
-    def read(self, name="log"):
-        path = self.folder / name
-        return path.read_text(encoding="utf-8", errors="replace") if path.exists() else ""
+    def read(self, name):
+        try:
+            return (self.folder / name).read_text(encoding="utf-8", errors="replace")
+        except FileNotFoundError:
+            return ""
 
     def says(self, text):
-        return until(lambda: text in self.read())
+        return until(lambda: text in self.log)
+
+    def follow_advice(self):
+        """A guest that has not reached the inviter in its first seconds ends, and is told to repeat its command."""
+        if self.status() == 1 and ("repeat the command" in self.log or "no inviter answers" in self.log):
+            print(f"{self.name} repeats its command: {self.lines[-1]}")
+            self.start()
+        return self.status() is not None
 
     def tickets(self):
-        lines = self.read().splitlines(keepends=True)
-        return list(dict.fromkeys(line.strip() for line in lines if line.startswith("p2popt1") and line[-1] == "\n"))
+        return list(dict.fromkeys(line for line in self.lines[:] if line.startswith("p2popt1")))
 
     def ticket(self, index):
         return until(lambda: self.tickets()[index:])[0]
@@ -76,8 +116,8 @@ class Site:
 
 class Sites:
     def __init__(self, names="abc", ward="west"):
-        root = pathlib.Path(tempfile.mkdtemp(dir=".")).absolute()
-        self.all = [Site(root, name, ward if name == "a" else "west") for name in names]
+        self.root = pathlib.Path(tempfile.mkdtemp(dir=".")).absolute()
+        self.all = [Site(self.root, name, ward if name == "a" else "west") for name in names]
 
     def __enter__(self):
         return self.all
@@ -85,12 +125,15 @@ class Sites:
     def __exit__(self, kind, *_):
         for site in self.all:
             site.kill()
-            for line in site.read().splitlines()[-7:] if kind else ():
-                print(f"{site.name}: {line}")
+            site.clock.close()
+        if kind:
+            print("\n".join(f"{site.name}: {line}" for site in self.all for line in site.lines[-7:]))
+        else:
+            shutil.rmtree(self.root)
 
 
 def have_model(*sites):
-    assert [site.process.wait(PATIENCE) for site in sites] == [0] * len(sites)
+    assert [site.ends() for site in sites] == [0] * len(sites)
     (model,) = {site.read("t-model/model.json") for site in sites}
     assert all(f'"{site.name}"' in model for site in sites)
 
@@ -99,68 +142,125 @@ def meet(a, b, c):
     a.invite()
     b.join(a.ticket(0), "--yes")
     c.join(a.ticket(1), "--yes")
+    until(lambda: b.follow_advice() & c.follow_advice())
     have_model(a, b, c)
 
 
-def step(party, fault, number, sends):
-    """One party has a fault, and repeats its command. Returns False if the meeting has fewer steps."""
-    env = dict(LD_PRELOAD=os.path.abspath("fault_at_step.so"), FAULT=fault, FAULT_STEP=str(number), **sends)
-    with Sites("abcd") as (a, b, c, d):
-        is_into = party.startswith("into")
-        victim = {"inviter": a, "guest": b, "into-inviter": a, "into-member": b, "into-guest": d}[party]
-        options = {site: dict(fault=env if site is victim else None) for site in (a, b, c, d)}
-        guests = [d] if is_into else [b, c]
-        if is_into:
+class Trial:
+    """A meeting and its run, in which one party has a fault and repeats its command."""
+
+    ASK = ("ask one of them for the model", "has finished the run without this node")
+
+    def __init__(self, sites, party, fault, step):
+        a, b, c, d = sites
+        self.is_into, self.fault, self.has_repeated = party.startswith("into"), fault, False
+        self.victim = {"inviter": a, "guest": b, "into-inviter": a, "into-member": b, "into-guest": d}[party]
+        self.sites, self.guests = (sites, [d]) if self.is_into else (sites[:3], [b, c])
+        if self.is_into:
             meet(a, b, c)
-            earlier = {site: site.read("t-model/swarm.yaml") for site in (a, b, c)}
+        self.earlier = self.victim.read("t-model/swarm.yaml")
+        self.victim.env = dict(FAULT=fault, FAULT_STEP=step)
+        if self.is_into:
             for site in (a, b, c):
-                site.start("invite" if site is a else "join", "--into", "t-model", "--yes", **options[site])
+                site.start("invite" if site is a else "join", "--into", "t-model", "--yes")
         else:
-            a.invite(**options[a])
-        sites, waiting, has_repeated = [a, b, c, d][: 3 + is_into], list(guests), False
+            a.invite()
 
-        def has_ended():
-            nonlocal has_repeated
-            for guest, ticket in zip(guests, a.tickets()[2 * is_into :]):
-                if guest in waiting:
-                    guest.join(ticket, "--yes", "--allow-unmasked", **options[guest])
-                    waiting.remove(guest)
-            if not has_repeated and (victim.folder / "fault").exists():
-                if fault == "cut":
-                    time.sleep(10)  # the length of the outage: longer than a site may be silent
-                else:
-                    assert victim.process.wait(PATIENCE) == (1 if fault == "full" else -signal.SIGKILL)
-                    assert not is_into or victim is d or victim.read("t-model/swarm.yaml") == earlier[victim]
-                victim.start()
-                has_repeated = True
-            for guest in guests if has_repeated else ():
-                is_cut_off = guest not in waiting and guest.process.poll() == 1 and "The settings" not in guest.read()
-                if is_cut_off and any(text in guest.read() for text in ("repeat the command", "no inviter answers")):
-                    guest.start()
-            is_over = not waiting and all(site.process.poll() is not None for site in sites)
-            return is_over and has_repeated == (victim.folder / "fault").exists()
+    def has_model(self, site):
+        model = site.read("t-model/model.json")
+        return '"end": "tolerance"' in model and f'"{self.sites[-1].name}"' in model
 
-        until(has_ended)
-        have_model(*sites)
-        return has_repeated
+    def pass_tickets(self):
+        for guest, ticket in zip(self.guests, self.sites[0].tickets()[2 * self.is_into :]):
+            if guest.process is None:
+                guest.join(ticket, "--yes", "--allow-unmasked")
+            else:
+                guest.follow_advice()
+
+    def repeat_command(self):
+        """A site with the model needs no second start, but its command must end."""
+        victim = self.victim
+        if self.fault == "cut":
+            time.sleep(10)  # the length of the outage: longer than a site may be silent
+        elif victim.status() is None:
+            return
+        if self.is_into and victim not in self.guests and not self.has_model(victim):
+            assert '"c"' in victim.read("t-model/model.json") + victim.read("t-model/earlier-1/model.json")
+            assert self.earlier in (victim.read("t-model/swarm.yaml"), victim.read("t-model/swarm-3.yaml"))
+        if not self.has_model(victim):
+            victim.start()
+        self.has_repeated = True
+
+    def has_a_model(self):
+        self.pass_tickets()
+        if not self.has_repeated and (self.victim.folder / "fault").exists():
+            self.repeat_command()
+        return any(self.has_model(site) for site in self.sites)
+
+    def is_settled(self, site):
+        if self.has_model(site):
+            return site.status() is not None
+        return any(text in site.log for text in self.ASK)
+
+    def run(self):
+        """Returns the number of sites that have only an advice, or None if the step does not exist."""
+        until(self.has_a_model)
+        began = time.monotonic()
+
+        def have_all_ended():
+            self.has_a_model()
+            for site in self.sites if time.monotonic() > began + 3 else ():
+                site.skip(2)
+            return all(self.is_settled(site) for site in self.sites)
+
+        until(have_all_ended)
+        lucky = [site for site in self.sites if self.has_model(site)]
+        assert len({site.read("t-model/model.json") for site in lucky}) == 1
+        assert all(site.status() == 0 for site in lucky if site is not self.victim)
+        return len(self.sites) - len(lucky) if (self.victim.folder / "fault").exists() else None
 
 
-def steps(parties, faults, first="1", stride="1"):
-    """MEETING_SENDS=1 also counts each write to the network as a step."""
-    sends = {"FAULT_SENDS": "1"} if os.environ.get("MEETING_SENDS") else {}
+def try_step(party, fault, step):
+    """Returns "ok", "failed", or "absent" if the party has fewer steps."""
+    try:
+        with Sites("abcd") as sites:
+            advised = Trial(sites, party, fault, step).run()
+        outcome, details = ("absent", "") if advised is None else ("ok", f"{advised} sites have only an advice")
+    except AssertionError:
+        outcome, details = "failed", traceback.format_exc()
+    print(f"{party}, {fault} at {step}: {outcome} {details}", flush=True)
+    return outcome
 
-    def series(party, fault):
-        for number in itertools.count(int(first), int(stride)):
-            try:
-                if not step(party, fault, number, sends):
-                    assert number > int(first), "no fault has happened"
-                    return
-            finally:
-                print(f"{party}, {fault} at step {number}", flush=True)
 
-    pairs = list(itertools.product(parties.split(","), faults.split(",")))
-    with concurrent.futures.ThreadPoolExecutor(len(pairs)) as pool:
-        list(pool.map(lambda pair: series(*pair), pairs))
+def in_parallel(function, arguments):
+    with concurrent.futures.ThreadPoolExecutor(15) as pool:
+        return list(pool.map(lambda words: function(*words), arguments))
+
+
+def steps(*trials):
+    """A trial is PARTY,FAULT,STEP."""
+    assert set(in_parallel(try_step, (trial.split(",") for trial in trials))) == {"ok"}
+
+
+def all_steps(
+    parties="inviter,guest,into-inviter,into-member,into-guest", faults="cut,kill,full", kinds="message,file"
+):
+    def series(kind, fault, party):
+        outcomes = (try_step(party, fault, f"{kind}:{number}") for number in itertools.count(1))
+        return set(itertools.takewhile(lambda outcome: outcome != "absent", outcomes))
+
+    plan = itertools.product(kinds.split(","), faults.split(","), parties.split(","))
+    assert all(outcomes == {"ok"} for outcomes in in_parallel(series, plan))
+
+
+def plain(runs):
+    """Runs without faults. They are the load of each other."""
+
+    def run():
+        with Sites() as sites:
+            meet(*sites)
+
+    in_parallel(run, [()] * int(runs))
 
 
 def reboot(remedy):
@@ -185,7 +285,7 @@ def restart():
         a.invite()
         b.join(a.ticket(0), "--yes")
         c.join(a.ticket(1), "--yes", "--dry-run")
-        assert c.process.wait(PATIENCE) == 0
+        assert c.ends() == 0
         for site in (a, b):
             site.says("to restart this site")
             site.start()
@@ -193,7 +293,92 @@ def restart():
         c.start(*"node --swarm t-model/swarm.yaml --certificate t-model/site.cert --output t-model".split())
         have_model(a, b, c)
         b.start()
-        assert b.process.wait(PATIENCE) == 1 and "swarm.yaml exists" in b.read()
+        assert b.ends() == 1 and "swarm.yaml exists" in b.log
+
+
+def lost_for_good(generation):
+    """A guest fails for good after its promise. The other sites follow the advice in their logs."""
+    with Sites("abcde") as (a, b, c, d, e):
+        lost, others = (d, (a, b, c)) if generation == "next" else (c, (a, b))
+        lost.env = dict(FAULT="kill", FAULT_STEP="swarm.yaml:1")
+        if lost is d:
+            meet(a, b, c)
+            for site in others:
+                site.start("invite" if site is a else "join", "--into", "t-model", "--yes")
+        else:
+            a.invite()
+            b.join(a.ticket(0), "--yes")
+        lost.join(a.ticket(2 if lost is d else 1), "--yes", "--allow-unmasked")
+        for site in others:
+            site.says("waiting for node")
+            until(lambda: site.skip(10) or "never returns" in site.log)
+            site.kill()
+            if found := re.search(r"rename (\S+) to (\S+)\. ", site.log):
+                (site.folder / found[1]).rename(site.folder / found[2])
+            else:
+                (site.folder / re.search(r"delete (\S+), and .*--force", site.log)[1]).unlink()
+        used = len(a.tickets())
+        if lost is d:
+            for site in others:
+                site.start()
+        else:
+            a.start(*a.words, "--force")
+            b.join(a.ticket(used + 1), "--yes", "--force")
+        e.join(a.ticket(used), "--yes", "--allow-unmasked")
+        have_model(*others, e)
+
+
+def failed_restart():
+    """A site that cannot repeat its command tells the others, which wait in their nodes."""
+    with Sites() as (a, b, c):
+        (a.folder / "logs").mkdir()
+        a.invite("--log", "logs/a")
+        b.join(a.ticket(0), "--yes")
+        c.join(a.ticket(1), "--yes", "--dry-run")
+        a.says("to restart this site")
+        b.says("to restart this site")
+        for name in ("t.csv", "logs"):
+            a.kill()
+            (a.folder / name).rename(a.folder / "away")
+            b.start()
+            a.start()
+            b.says("node 0 (a) has withdrawn")
+            a.kill()
+            (a.folder / "away").rename(a.folder / name)
+
+
+def lost_decision():
+    """The inviter fails between its decision and the cards. Its node then has the port of the meeting."""
+    with Sites() as (a, b, c):
+        a.env = dict(FAULT="kill", FAULT_STEP="saved:7")  # two key files, two tickets, two guests, and the decision
+        a.invite()
+        b.join(a.ticket(0), "--yes")
+        a.says("has agreed")
+        c.join(a.ticket(1), "--yes")
+        a.ends()
+        a.start()
+        have_model(a, b, c)
+
+
+def full_folder():
+    with Sites() as (a, b, c):
+        c.env = dict(FAULT="full", FAULT_STEP="swarm.yaml:1")
+        a.invite()
+        b.join(a.ticket(0), "--yes")
+        c.join(a.ticket(1), "--yes")
+        b.says("node 2 (c) has withdrawn until its next start: it cannot use a file")
+        assert c.ends() == 1 and "No space left" in c.log
+        c.start()
+        have_model(a, b, c)
+
+
+def missing_rank():
+    with Sites("ab") as sites:
+        for rank, site in enumerate(sites):
+            names = dict(MEET=f"{sites[0].host}:{20000 + os.getpid() % 8000}", SECRET="0" * 16, NODES=3, RANK=rank)
+            site.env = {f"P2POPT_{name}": str(value) for name, value in names.items()}
+            site.start("node", "t.csv", "--label", "y", "--connect-timeout", "14d")
+        until(lambda: all([site.skip(5) or "end this wait by Ctrl-C" in site.log for site in sites]))
 
 
 def consent():
@@ -215,7 +400,7 @@ def consent():
                     assert not any(site.read("t-model/sent.jsonl") for site in (a, b, c))
                 os.write(keyboard, reply)
             if answer == b"n\n":
-                assert b.process.wait(PATIENCE) == 1
+                assert b.ends() == 1
                 c.says("node 1 (b) has not accepted the settings or the members")
         have_model(a, b, c)
 
@@ -230,7 +415,7 @@ def expected_keys():
         c.says("has not approved")
         c.join(a.ticket(2), "--yes", *key)
         b.join(a.ticket(0), "--yes", *key, "--expect", "../a/own.cert")
-        assert b.process.wait(PATIENCE) == 1 and "which --expect does not name" in b.read()
+        assert b.ends() == 1 and "which --expect does not name" in b.log
         b.start(*b.words, "--expect", "../c/own.cert")
         have_model(a, b, c)
 
@@ -245,21 +430,22 @@ def blocked_edge():
             site.says("node 1 (b) and node 2 (c) cannot reach each other")
         c.join(a.ticket(1), "--yes")
         have_model(a, b, c)
-        assert "the run is masked" in c.read() and "topology: star" not in c.read()
+        assert "the run is masked" in c.log and "topology: star" not in c.log
 
 
 def early_options():
     with Sites() as (a, b, _), socket.create_server(("127.0.0.1", 0)) as taken:
         a.invite()
-        for option in (f"--metrics-listen={taken.getsockname()[1]}", "--metrics-listen=?", "--log=absent/log"):
+        ports = [f"--{name}={port}" for name in ("metrics-listen", "web") for port in (taken.getsockname()[1], "?")]
+        for option in (*ports, "--log=absent/log", "--control=absent/control", "--checkpoint=t.csv/saved"):
             b.join(a.ticket(0), "--yes", option)
-            assert b.process.wait(PATIENCE) > 0 and "pair code" not in b.read()
+            assert b.ends() > 0 and "pair code" not in b.log and option.split("=")[1] in b.log, option
 
 
 def plain_levels():
     with Sites(ward="x\u009b2J\u202e") as (a, b, c):
         meet(a, b, c)
-        assert "ward=x 2J" in b.read() and not {"\u009b", "\u202e"} & set(b.read() + b.read("t-model/model.json"))
+        assert "ward=x 2J" in b.log and not {"\u009b", "\u202e"} & set(b.log + b.read("t-model/model.json"))
 
 
 globals()[sys.argv[1]](*sys.argv[2:])
