@@ -25,7 +25,7 @@ if [ "${FAULTS-}" = long ]; then
     check "300 runs under load have no hang" meeting plain 300
 else
     check "faults at some steps of a meeting and its run" meeting steps inviter,kill,meeting:3 \
-        inviter,kill,model.json:1 guest,full,meeting:2 guest,cut,meeting:2 guest,kill,message:50 guest,full,model.json:1
+        inviter,kill,model.json:1 guest,full,meeting:2 guest,cut,meeting:2 guest,kill,message:40 guest,full,model.json:1
     check "so in a new generation" meeting steps into-inviter,kill,swarm.yaml:1 into-member,full,meeting:1 \
         into-guest,cut,message:20
 fi

@@ -41,7 +41,7 @@ changed_table() {
 check "the other sites learn that a table has changed, and no number of rows" changed_table
 
 wrong_cell() {
-    { cat whole.csv && echo 'secret,1'; } >2/mine.csv && node 2 && exits 2 2 && others_log "its table or another file" &&
+    { cat whole.csv && echo 'secret,1'; } >2/mine.csv && node 2 && exits 2 2 && others_log "its table cannot be read" &&
         ! grep secret 0.log 1.log
 }
 check "they learn that it cannot be read, and no cell" wrong_cell
