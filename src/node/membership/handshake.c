@@ -70,11 +70,19 @@ p2pi_handshake_is_done(const p2pi_handshake *self, size_t i)
 
 /* ---- hellos of this node */
 
+/* A link may hold messages back, and deliver them at once. More hellos than heartbeats would then exceed the rate limit. */
+static double
+least_pause(const p2pi_node_state *node)
+{
+    return node->phase == P2PI_RUNNING ? node->values->round_timeout / 16 : 0;
+}
+
 /* At the start a node greets all its neighbours. Repetitions at a fixed rate would then congest a slow line. */
 static double
 pause_of(const p2pi_handshake *self, const p2pi_session *h)
 {
-    return self->node->phase == P2PI_OPENING ? fmin(ldexp(retry, h->unanswered - 1), retry_most) : retry;
+    return self->node->phase == P2PI_OPENING ? fmin(ldexp(retry, h->unanswered - 1), retry_most)
+                                             : least_pause(self->node);
 }
 
 void
@@ -105,7 +113,8 @@ void
 p2pi_handshake_probe(p2pi_handshake *self, size_t i)
 {
     self->answered[i] = 0;
-    self->of[i].hello_at = -INFINITY;
+    if (self->node->now - self->of[i].hello_at >= least_pause(self->node))
+        self->of[i].hello_at = -INFINITY;
     p2pi_handshake_greet_again(self, i);
 }
 
