@@ -266,15 +266,30 @@ take_paced(p2pi_machine *self, p2pi_node_message *message)
 
 /* ---- membership */
 
+/*
+ * With patience, a neighbour may be at its restore round while this node waits in an earlier one. The nodes for which it
+ * waits may in turn wait for that neighbour, so it gives up its hop.
+ */
+static void
+hurry_to(p2pi_machine *self, uint32_t round)
+{
+    p2pi_patience_catch_up(self->patience, round);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        p2pi_inbox_give_up(self->inbox, i);
+}
+
 static p2pi_change
 take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
 {
+    const uint32_t restore = self->node.edges[message->from].restore;
     p2pi_heartbeat heartbeat;
 
     if (p2pi_heartbeat_read(message->payload, message->header.payload, &heartbeat) != P2P_OK)
         return P2PI_INVALID;
     self->node.waiting = p2pi_failure_detector_waiter(self->failure_detector, message->from, heartbeat.queue);
     p2pi_round_skip_note(self->round_skip, message);
+    if (self->node.patient && restore != P2PI_NEVER && message->header.round == restore)
+        hurry_to(self, restore);
     if (self->stalls != NULL)
         p2pi_stalls_take(self->stalls, message, &heartbeat);
     return self->node.edges[message->from].standing == P2PI_AWAITED ? p2pi_members_overdue(self->members, message)

@@ -596,6 +596,8 @@ patience_suite(void)
     tcase_add_checked_fixture(drawn, NULL, teardown);
     tcase_add_loop_test(drawn, random_settings_reach_their_tolerance, from,
                         from + (settings != NULL ? atoi(settings) : 24));
+    if (settings == NULL) /* nodes in different rounds restore edges, and wait for each other in a circle */
+        tcase_add_loop_test(drawn, random_settings_reach_their_tolerance, 124, 125);
     suite_add_tcase(suite, drawn);
     return suite;
 }
