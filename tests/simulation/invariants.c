@@ -259,18 +259,21 @@ distance_of(const site_report *a, const site_report *b)
 /*
  * Returns the sites whose models the result of this site puts in doubt. A link that has long worked again is no reason,
  * because the leader has made the models equal. A report lists an end that has once been absent only as an absence.
+ * On a ring, a model crosses one edge in each round, so a recent failure can separate any two sites.
  */
 static unsigned
 doubted_by(const world *w, size_t site)
 {
-    const p2pi_broken_edges *broken = p2pi_link_state_broken(p2pi_sim_run_machine(w->run, site)->link_state);
+    const p2pi_machine *m = p2pi_sim_run_machine(w->run, site);
+    const p2pi_broken_edges *broken = p2pi_link_state_broken(m->link_state);
     const site_report *r = &w->reports[site];
     unsigned ends = 0;
 
     for (const p2pi_broken_edge *e = broken->list; e < broken->list + broken->count; e++)
         if (e->is_down || w->changed_in[site] + LAST_ROUNDS >= r->round)
             ends |= 1u << e->low | 1u << e->high;
-    return r->lacking | (ends & (r->absent | r->unconfirmed));
+    ends &= r->absent | r->unconfirmed;
+    return r->lacking | (ends != 0 && p2pi_engine_traits_of(m->engine)->ring ? (1u << SITES) - 1 : ends);
 }
 
 /* Robust roots have no leader. Each one averages the models that it gets, so any broken link can move any model. */
