@@ -71,8 +71,8 @@ p2pi_trouble_text(p2pi_trouble trouble)
         [P2PI_TROUBLE_UNFIT] = "has not accepted the settings, which do not fit its table or its options",
         [P2PI_TROUBLE_FILE] = "cannot use a file or a port, for example because its disk is full",
         [P2PI_TROUBLE_LATE] = "has waited for too long",
-        [P2PI_TROUBLE_EDGE] = "cannot reach each other: one of them must open its port, or repeat its command with "
-                              "another `host`. Otherwise the inviter needs `relay`",
+        [P2PI_TROUBLE_EDGE] = ("cannot reach each other: one of them must open its port, or repeat its command with "
+                               "another `host`. Otherwise the inviter needs `relay`"),
     };
 
     return texts[trouble];
