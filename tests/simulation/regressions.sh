@@ -21,6 +21,7 @@ links 8000670 the same, with a flapping edge
 links 9000006 a site is cut off while the others end, and waits for return-timeout
 links 10001326 an edge of a ring flaps until the last round
 faults 10000641 a slow edge delivers the hellos of ten minutes at once
+faults 10002435 two sites reply to each hello with a later one
 tables 8000184 a site leaves while it should forward the result of the last check
 END
 echo "1..$count"

@@ -213,7 +213,8 @@ p2pi_handshake_check(p2pi_handshake *self, const p2pi_node_message *hello)
 
 /*
  * A known session may repeat its hello during the rounds because it has received the hello of a second start of this
- * node, on another machine. The neighbour uses the last hello, so this node sends its own again.
+ * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It does so at once or
+ * not at all: two nodes that put off their replies would greet each other for ever.
  */
 void
 p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, const p2pi_welcome *agreed)
@@ -228,7 +229,8 @@ p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, cons
     if (welcome.session != h->number) {
         *h = (p2pi_session){ welcome.session, h->welcomer, -INFINITY, .welcomed = h->welcomer == welcome.session };
         p2pi_handshake_greet(self, i);
-    } else if (self->node->phase == P2PI_RUNNING || self->node->masked)
+    } else if ((self->node->phase == P2PI_RUNNING || self->node->masked) &&
+               self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
         p2pi_handshake_greet_again(self, i);
     h->greeted = 1;
     p2pi_outbox_control(self->outbox, i, P2PI_WELCOME, self->node->round, bytes, p2pi_welcome_write(bytes, &welcome));
