@@ -276,6 +276,15 @@ doubted_by(const world *w, size_t site)
     return r->lacking | (ends != 0 && p2pi_engine_traits_of(m->engine)->ring ? (1u << SITES) - 1 : ends);
 }
 
+/* A report has only the first failure of a site that is absent again. */
+static int
+is_unsettled(const world *w, size_t site)
+{
+    const site_report *r = &w->reports[site];
+
+    return r->is_unsettled || (r->lacking != 0 && w->changed_in[site] + LAST_ROUNDS >= r->round);
+}
+
 /* Robust roots have no leader. Each one averages the models that it gets, so any broken link can move any model. */
 static int
 is_explained(const world *w, size_t i, size_t j, int is_robust)
@@ -283,7 +292,7 @@ is_explained(const world *w, size_t i, size_t j, int is_robust)
     const site_report *a = &w->reports[i], *b = &w->reports[j];
     const unsigned doubted = doubted_by(w, i) | doubted_by(w, j) | (is_robust ? a->unconfirmed | b->unconfirmed : 0);
 
-    return (doubted & (1u << i | 1u << j)) || a->is_unsettled || b->is_unsettled ||
+    return (doubted & (1u << i | 1u << j)) || is_unsettled(w, i) || is_unsettled(w, j) ||
            (is_robust && a->unconfirmed != 0 && b->unconfirmed != 0);
 }
 

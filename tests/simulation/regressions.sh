@@ -22,6 +22,8 @@ links 9000006 a site is cut off while the others end, and waits for return-timeo
 links 10001326 an edge of a ring flaps until the last round
 faults 10000641 a slow edge delivers the hellos of ten minutes at once
 faults 10002435 two sites reply to each hello with a later one
+links 10003834 a ring falls apart again in its last rounds
+links 10004563 a worker fails again in the last round
 tables 8000184 a site leaves while it should forward the result of the last check
 END
 echo "1..$count"
