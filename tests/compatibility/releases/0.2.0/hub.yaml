@@ -124,8 +124,8 @@ previous: ""
 # The nodes in the order of their numbers, from 0: where each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "{Wb^E*D5t>6w1nY<!dW2RtgZ%x]yaLpIk#]RwyT["
-    signing-key: "x[Hlg@-NQhy0^uW[fKc#K]lZxJ+Ye67*V}{Mfwzt"
+    key: "XSeHrx@WfBJ0{UJ<AH5D<=3.Wf:%G/5>=DlgG&jo"
+    signing-key: "Yqo2jK#j*I.DLJ%u^=[pvYq!QFaK$hZ4IAng?ufl"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "aR].L7R[$WfF[Ej{j:i{<(Mf-m<O5UH3wqMZS!(b"
-    signing-key: "vR^RKc$/elLO{O/&.n?vo>nL+gc(IR0aw<+g7bP%"
+    key: "Ts5p)}MO(jHJ&#B8sMz4mYMCB7e]4xn{>WLkCs(*"
+    signing-key: "b[W=F@{V9/>t)#9x1+Lpm(pS.eQ1.?v7sNUvrZ5K"
