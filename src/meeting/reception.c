@@ -120,7 +120,7 @@ code_of(const reception *self, size_t rank)
 static void
 log_agreement(const reception *self, size_t rank)
 {
-    const int step = self->list.offer[0];
+    const int step = (unsigned char)self->list.offer[0];
 
     if (step == P2PI_STEP_SETTINGS || step == P2PI_STEP_MEMBERS)
         p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE, "%s%s has %s: %zu of %zu sites are ready",
