@@ -64,6 +64,7 @@ class Block:
         if self.kind == "ball":
             return z * self.number / max(np.linalg.norm(z), self.number)
         if self.kind == "simplex":
+            z = z - z.max()  # the projection stays the same, and a long step then costs no digits
             shifts = (np.cumsum(np.sort(z)[::-1]) - self.number) / np.arange(1, z.size + 1)
             return np.maximum(z - shifts.max(), 0)
         return np.sign(z) * np.maximum(np.abs(z) - step * self.number, 0)
