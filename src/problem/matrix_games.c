@@ -29,7 +29,7 @@ typedef struct {
     size_t rows, first; /* of the whole matrix; index of the first row of this node */
     p2pi_rows own;      /* A or M */
     double *q;          /* for the own rows; NULL: matrix-game */
-    double offset;      /* that has been subtracted from each payoff */
+    double offset;      /* each stored payoff is lower by this number */
     double *work;       /* an entry for each own row */
 } matrix_game;
 
@@ -310,7 +310,7 @@ affine_game_open(p2p_problem *self)
 {
     const matrix_game *s = self->state;
     const size_t dim = self->data != NULL ? width_of(self->data) - 1 : 0;
-    char notice[256];
+    char notice[128];
     p2p_status st;
 
     if (self->data == NULL)

@@ -39,13 +39,19 @@ p2pi_residual_blocks(const p2p_problem *problem)
     return problem->layer_count;
 }
 
+/* The domain must have a part. A single part covers all blocks. */
+static const p2pi_prox *
+prox_of(const p2pi_domain *domain, size_t block)
+{
+    return &domain->parts[domain->count > 1 ? block : 0].prox;
+}
+
 static int
 is_separable(const p2p_problem *problem, size_t block)
 {
     const p2pi_domain *domain = &problem->domain;
 
-    return problem->user.prox == NULL &&
-           (domain->count == 0 || p2pi_prox_is_separable(&domain->parts[domain->count > 1 ? block : 0].prox));
+    return problem->user.prox == NULL && (domain->count == 0 || p2pi_prox_is_separable(prox_of(domain, block)));
 }
 
 /* By chance, the least S_k of d entries is d times below the others. */
@@ -206,7 +212,7 @@ size_of(double size, double slope, double product)
     return product > 0 ? product / slope : 1e-15;
 }
 
-/* Relative to its own size, rounding noise never converges, as the intercept of centred data. */
+/* Rounding noise never converges relative to its own size. The intercept of centred data is such noise. */
 static double
 unless_vanished(const precision *p, double size, double reference)
 {
@@ -229,7 +235,7 @@ apply_prox(p2p_problem *problem, size_t block, double step, p2p_vec y)
     if (p2pi_residual_blocks(problem) == 1)
         return p2p_problem_prox(problem, step, y);
     if (domain->count > 0)
-        p2pi_prox_apply(&domain->parts[domain->count > 1 ? block : 0].prox, step, y);
+        p2pi_prox_apply(prox_of(domain, block), step, y);
     if (domain->lower != NULL)
         p2pi_prox_clip(domain->lower + from, domain->upper + from, y);
     return P2P_OK;

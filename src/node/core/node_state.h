@@ -199,6 +199,13 @@ p2pi_doubted(const p2pi_node_state *node)
     return node->near.degree > 1 ? node->tolerated : 0;
 }
 
+/** Returns the least number of seconds between two heartbeats. */
+static inline double
+p2pi_heartbeat_period(const p2pi_node_state *node)
+{
+    return node->values->round_timeout / 16;
+}
+
 /** Sort the values, and return their mean without the `left_out` lowest and highest ones. count > 2 left_out. */
 double p2pi_mean_without_extremes(double *values, size_t count, size_t left_out);
 /** Do this for each entry of `count` vectors, which have the shape of `out` and any alignment. column: `count` numbers. */

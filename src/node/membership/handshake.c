@@ -74,7 +74,7 @@ p2pi_handshake_is_done(const p2pi_handshake *self, size_t i)
 static double
 least_pause(const p2pi_node_state *node)
 {
-    return node->phase == P2PI_RUNNING ? node->values->round_timeout / 16 : 0;
+    return node->phase == P2PI_RUNNING ? p2pi_heartbeat_period(node) : 0;
 }
 
 /* At the start a node greets all its neighbours. Repetitions at a fixed rate would then congest a slow line. */
@@ -213,8 +213,8 @@ p2pi_handshake_check(p2pi_handshake *self, const p2pi_node_message *hello)
 
 /*
  * A known session may repeat its hello during the rounds because it has received the hello of a second start of this
- * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It does so at once or
- * not at all: two nodes that put off their replies would greet each other for ever.
+ * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It never delays
+ * this reply, because two nodes with delayed replies would greet each other for ever.
  */
 void
 p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, const p2pi_welcome *agreed)

@@ -233,7 +233,7 @@ static void
 tick(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const int heartbeat_due = node->now - self->clock.heartbeat_at >= node->values->round_timeout / 16;
+    const int heartbeat_due = node->now - self->clock.heartbeat_at >= p2pi_heartbeat_period(node);
     const double quiet = node->values->round_timeout / 8;
     const int idle = heartbeat_due && node->now - self->run.waits_since > quiet;
     const int reports_round = p2pi_doubted(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
