@@ -12,7 +12,7 @@
  * Large entries of a block can hide an entry with other units, and so can an x that grows without limit. A second probe
  * therefore moves each entry by its own size, and gives each entry k a residual that depends on the units of no entry:
  *
- *     S_k = largest |F_ik(x)| + |F_ik(P(x + 0.001 x s)) - F_ik(x)| / 0.001     of the nodes, raised to a power of 2
+ *     S_k = largest |F_ik(x)| + |F_ik(P(x + 0.001 x s)) - F_ik(x)| / 0.001     of the nodes, rounded up to a power of 2
  *     r_k = min(1, |x - P(x - (X / G) F(x))|_k (G / X) / S_k) / (30 d)        if P acts on each entry by itself
  *
  * Sources: the natural residual is from Facchinei, Pang, Finite-Dimensional Variational Inequalities, 2003, 1.5.
@@ -34,7 +34,7 @@ enum { P2PI_NO_SCALE = INT16_MIN };
 
 typedef struct {
     double value;
-    size_t block, entry; /* that has it. Only r_k has an entry */
+    size_t block, entry; /* the place of the value. Only r_k has an entry */
 } p2pi_largest_residual;
 
 typedef struct {
@@ -53,7 +53,7 @@ double p2pi_residual_goal(const p2p_problem *problem);
  * that a check can test this point. largest: the size of each block since it was last tried; it begins zeroed.
  */
 void p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest);
-/** The same holds for single entries. Set those to 0 that are below `share` of their block. Returns 1 if x has changed. */
+/** Set each entry to 0 that is below `share` times the size of its block. Returns 1 if x has changed. */
 int p2pi_residual_drop_small(const p2p_problem *problem, p2p_vec x, double share);
 /** Set y to the point of the probe for the blocks, or for the entries. Errors of the prox. */
 p2p_status p2pi_residual_probe(p2p_problem *problem, p2p_view x, int for_entries, p2p_vec y);

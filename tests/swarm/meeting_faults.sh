@@ -11,9 +11,9 @@ check "another site replaces a guest that never returns" meeting reboot replaced
 check "after the meeting, the same command restarts the node" meeting restart
 check "the guests find the node of an inviter that has failed after its decision" meeting lost_decision
 check "if a guest fails for good after its promise, the advice leads to a swarm" meeting lost_for_good first
-check "so in a new generation" meeting lost_for_good next
+check "the advice also leads to a new generation" meeting lost_for_good next
 check "a restart without the table or the log withdraws the site" meeting failed_restart
-check "so does a full disk at the end of the meeting" meeting full_folder
+check "a full disk at the end of the meeting withdraws the site" meeting full_folder
 check "ranks that wait for long say how to end it" meeting missing_rank
 check "no number leaves before the operator has confirmed the members" meeting consent
 check "a script names the keys that it expects" meeting expected_keys

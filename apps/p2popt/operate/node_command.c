@@ -607,7 +607,7 @@ real_run(node_run *run)
 {
     if (run->request->report_fd >= 0 || run->request->is_quiet)
         progress_quiet();
-    log_file_open(run->request->log); /* prepare_files repeats a failure, when the node can withdraw */
+    log_file_open(run->request->log); /* after an error, prepare_files tries again and withdraws the node */
     return conclude(run, run_node(run));
 }
 

@@ -124,7 +124,7 @@ find_residual(p2pi_check_sums *self, p2pi_residual *r, p2pi_findings *found)
     return st;
 }
 
-/* An entry that tends to 0 keeps its residual, so it would hide the progress of the run. */
+/* The entries count only if the blocks meet the goal. An entry that tends to 0 would otherwise hide all progress. */
 static void
 find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
 {

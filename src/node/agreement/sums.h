@@ -59,7 +59,7 @@ uint32_t p2pi_sums_number(const p2pi_sums *self);
 int p2pi_sums_lags(const p2pi_sums *self, size_t i);
 /**
  * Time of the last tick at which the link to a neighbour carried the sums, or at which its session began. A neighbour that
- * computes keeps this time current. Hellos do not, and neither does a status that shows a lost share or result.
+ * computes keeps this time current. A hello does not change it. A status with a lost share or result does not change it either.
  */
 double p2pi_sums_worked_at(const p2pi_sums *self, size_t i);
 /** Returns 1 if a neighbour was further ahead than the open sum. This node has then started again. */

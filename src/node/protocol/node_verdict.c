@@ -259,9 +259,8 @@ log_unsolved_entry(const p2pi_machine *self)
 
     if (unsolved > 0)
         p2pi_node_log(&self->node, p2pi_tree_is_root(&self->node) ? 1 : 2,
-                      "entry %zu of x, counted from 0, is not solved, although larger entries are: the problem may "
-                      "have no solution, or "
-                      "its entries need similar sizes",
+                      "entry %zu of x, counted from 0, is not solved: the problem may have no solution, or its "
+                      "entries need similar sizes",
                       (size_t)unsolved - 1);
 }
 
