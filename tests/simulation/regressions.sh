@@ -24,6 +24,7 @@ faults 10000641 a slow edge delivers the hellos of ten minutes at once
 faults 10002435 two sites reply to each hello with a later one
 links 10003834 a ring falls apart again in its last rounds
 links 10004563 a worker fails again in the last round
+links 10006433 lost messages raise the penalties of admm without a limit
 tables 8000184 a site leaves while it should forward the result of the last check
 END
 echo "1..$count"

@@ -89,7 +89,7 @@ begin(admm *s)
 }
 
 /*
- * A failed edge loses its prices, so that the other nodes divide the budgets among themselves. Copies keep their terms.
+ * After its hold, a failed edge loses its prices, so that the other nodes divide the budgets. Copies keep their terms.
  * In round 0, all ends have the same start. Without these terms, the first prices would overshoot.
  */
 static void
@@ -104,6 +104,8 @@ add_couplings(admm *s, const double *v, uint32_t round)
     for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
         if (e->status->joined || round == 0)
             p2pi_couplings_add(e->prices, weights, sums);
+        else if (p2pi_admm_edge_is_held(e, round))
+            p2pi_couplings_add_multipliers(e->prices, sums);
         p2pi_couplings_add(e->copies, weights + s->shared.offset, sums + s->shared.offset);
         is_complete &= e->status->known != 0;
     }
@@ -269,10 +271,12 @@ hear_block(admm *s, p2p_context *m, const entry_block *b)
 
 /* Returns the residual of the terms that `send` has used. If the ends have used different terms, one has infinity. */
 static double
-residual_of(const admm *s, const p2pi_admm_edge *e, const double *v, int is_heard)
+residual_of(const admm *s, const p2pi_admm_edge *e, const double *v, uint32_t round)
 {
+    const int is_heard = e->status->due > round;
+
     if (!e->status->joined)
-        return is_heard || may_have_copies(e) ? INFINITY : 0;
+        return is_heard || p2pi_admm_edge_is_held(e, round) || may_have_copies(e) ? INFINITY : 0;
     if (!is_heard)
         return INFINITY;
     return fmax(p2pi_couplings_residual(e->prices, v, s->sizes),
@@ -286,7 +290,7 @@ update_edge(admm *s, p2p_context *m, size_t j, p2p_view offers)
     p2pi_admm_edge *e = &s->edges[j];
 
     e->status->due = (double)m->round + 1;
-    s->residual = fmax(s->residual, residual_of(s, e, entries(m->x), 1));
+    s->residual = fmax(s->residual, residual_of(s, e, entries(m->x), m->round));
     if (offers.data != NULL && p2pi_admm_edge_join(e, offers, s->sends_offers, own, other) != P2P_OK)
         return P2P_EINVAL;
     if (e->status->joined) {
@@ -325,7 +329,7 @@ receive(void *self, p2p_context *m)
             st = update_edge(s, m, index_of(s, h.node), h.v);
     for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
         if (e->status->due <= m->round)
-            s->residual = fmax(s->residual, residual_of(s, e, entries(m->x), 0));
+            s->residual = fmax(s->residual, residual_of(s, e, entries(m->x), m->round));
     update_inner(s, entries(m->x));
     return st;
 }

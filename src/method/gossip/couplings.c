@@ -53,6 +53,14 @@ p2pi_couplings_add(const p2pi_couplings *self, double *weights, double *sums)
 }
 
 void
+p2pi_couplings_add_multipliers(const p2pi_couplings *self, double *sums)
+{
+    for (const p2pi_coupling *c = self->at; c < self->at + places(self); c++)
+        if (c->used)
+            sums[(size_t)c->own] -= c->u;
+}
+
+void
 p2pi_couplings_measure(const p2pi_couplings *self, p2pi_entry_size *sizes)
 {
     for (const p2pi_coupling *c = self->at; c < self->at + places(self); c++)

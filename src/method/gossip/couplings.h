@@ -38,6 +38,8 @@ int p2pi_couplings_are_empty(const p2pi_couplings *self);
 
 /** Add the terms of the augmented Lagrangian: weights[own] += rho, and sums[own] += rho z - u. */
 void p2pi_couplings_add(const p2pi_couplings *self, double *weights, double *sums);
+/** Add only the multipliers: sums[own] -= u. */
+void p2pi_couplings_add_multipliers(const p2pi_couplings *self, double *sums);
 /** Raise sizes[own].z to |z|, and sizes[own].u to |u|. */
 void p2pi_couplings_measure(const p2pi_couplings *self, p2pi_entry_size *sizes);
 /** Returns the largest primal or dual residual of the entries of this end, relative to their sizes. */
