@@ -52,8 +52,9 @@ named_failure() {
 check "status, logs and the summary name the other sites" named_failure
 
 # A frozen process is a slow node. It stays frozen until its share of the time is large enough to be shown.
+# On a complete graph, hof could freeze between its two messages of a round. Then ulm would wait for bonn too.
 slow_site() {
-    describe --rounds 4000000000 --report-every 0 --round-timeout 300 || return 1
+    describe --topology star --rounds 4000000000 --report-every 0 --round-timeout 300 || return 1
     node ulm --control control --force
     first=$pid
     node bonn --force
