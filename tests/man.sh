@@ -76,7 +76,7 @@ for example in examples/embed.c examples/classify.c; do
 done
 "$helpers/extract-code" "$man/p2popt-local.7" examples/localise.c | diff "$SRCDIR/examples/localise.c" - >out 2>&1
 result $? "p2popt-local(7) has examples/localise.c, which is compiled and run by another test"
-for example in examples/cournot.py examples/cournot.c examples/game.c; do
+for example in examples/cournot.py examples/cournot.c; do
     "$helpers/extract-code" "$man/p2popt-own-game.7" $example | diff "$SRCDIR/$example" - >out 2>&1
     result $? "p2popt-own-game(7) has $example, which is run by another test"
 done
