@@ -1,6 +1,6 @@
 #!/bin/sh
-# A swarm without `p2popt run`: a description, a certificate for each node, and every node started by hand. On several
-# machines it is the same: name them by --host, and start each node where it belongs.
+# A swarm without `p2popt run`: the script writes a description and certificates, and starts each node itself.
+# For several machines, name them by --host, and start each node on its machine.
 set -e
 p2popt=${P2POPT:-p2popt}
 folder=$(mktemp -d)

@@ -1,11 +1,10 @@
 #!/bin/sh
-# Train a network 784-128-10 on pictures of clothes with eight nodes on a ring, each a process, once with messages as
-# they are and once with the largest twentieth of each layer's entries; say how many of the pictures held out each gets
-# right, and draw how far each got after how many bits: fashion.svg.
-# ROUNDS (1200), HIDDEN (128) and DATA (sample:fashion10k) make it shorter.
+# Eight processes on a ring train a network 784-128-10 on pictures of clothes, without compression and with top-k of 5 %.
+# The script prints the accuracy on the validation rows, and draws the loss against the bits in fashion.svg.
+# Smaller values of ROUNDS (1200), HIDDEN (128) and DATA (sample:fashion10k) shorten it.
 #
-# Plain messages read 84.4 % of the 1000 pictures for 3.9 Gbit a node, compressed ones 84.1 % for 0.23 Gbit. Both runs
-# together take 75 s of processor time.
+# The plain run reaches 84.4 % with 3.9 Gbit for each node, and the compressed run 84.1 % with 0.23 Gbit.
+# Both together take 75 s of processor time.
 set -e
 p2popt=${P2POPT:-p2popt}
 rounds=${ROUNDS:-1200}

@@ -1,5 +1,5 @@
 #!/bin/sh
-# A method of one's own, without a program: the line `method` of a swarm description puts it together.
+# An own method without a program: the key `method` of a swarm description composes it.
 set -e
 p2popt=${P2POPT:-p2popt}
 folder=$(mktemp -d)
@@ -8,10 +8,10 @@ cd "$folder"
 
 cat >swarm.yaml <<END
 name: "own method"
-topology: "star"            # node 0 is the hub
-# What a node has to say is its gradient; of this, the difference from a shift that follows it is compressed, to the
-# largest fifth of its entries on the way up and to powers of two on the way down. Three nodes of four are drawn for
-# each round. What all agree on goes through Adam, whose step grows for 20 rounds and then falls along a cosine.
+topology: "star"            # node 0 is the root
+# A node sends the difference between its gradient and a shift that follows the gradient. The uplink keeps the largest
+# fifth of the entries, and the downlink rounds to powers of two. Three of the four nodes take part in each round.
+# Adam uses the mean. Its step size grows for 20 rounds, and then falls along a cosine.
 method: "compose:source=gradient,estimator=shift,up=topk:k=20%,down=cnat,part=3,optimiser=adam,step=0.1,schedule=cosine,warmup=20,total=400"
 problem: "logistic:lambda=1e-2"
 data: "sample:heart"
