@@ -455,8 +455,8 @@ P2P_API p2p_status p2p_node_read(p2p_node *self, p2p_vec x, uint32_t *round);
 /**
  * Change an option of the method at all nodes, such as "step" to "0.01". The step size and its schedule can change.
  *
- * All nodes apply the change before the same round, after diameter + 1 further rounds with vectors. Without common
- * rounds, each node applies it when it learns of it. Checkpoints and nodes that join get the change, too. If the
+ * All nodes apply the change before the same round, after diameter + 1 further rounds with vectors. With `patience`,
+ * a late node applies it when it learns of it. Checkpoints and nodes that join get the change, too. If the
  * aggregator tolerates f Byzantine nodes, another node follows only if f + 1 of its neighbours have the change: call
  * the function at all nodes in the same round.
  *
@@ -567,9 +567,9 @@ typedef struct {
  * Run a whole swarm in this process. With "inproc", callbacks run on threads of the library, and must not throw.
  *
  * @param config     rank, identity, problem, validation, listen, listen_fd, on_ask, on_round, own, background and
- *                   record must be 0 (P2P_ENOTSUP). Callbacks come from one thread at a time. The last report of each
- *                   node (end is not P2P_END_NONE) has its solution and its verdict. A run that ends before round 1
- *                   has no reports.
+ *                   sent_log must be 0 (P2P_ENOTSUP). Callbacks come from one thread at a time. The last report of
+ *                   each node (end is not P2P_END_NONE) has its solution and its verdict. A run that ends before
+ *                   round 1 has no reports.
  * @param transport  "sim" or "sim:latency=1ms,bandwidth=1Gbps,compute=10ms" (one thread, virtual clock: same
  *                   description, same events, same reports), or "inproc" (a thread a node).
  * @param links      of "sim"; NULL: those of the spec.
