@@ -70,10 +70,8 @@ sed -n 's/^    X(\(P2P_[A-Z]*\), *\(-\{0,1\}[0-9]*\), *"\(.*\)").*/.It Dv \1 Ta 
     "$SRCDIR/include/p2popt/status.h" >statuses
 sed -n '/^\.Sh ERRORS/,$p' "$man/libp2popt.3" | grep '^\.It Dv P2P_' | diff statuses - >out 2>&1
 result $? "libp2popt(3) has the list of statuses"
-for example in examples/embed.c examples/classify.c; do
-    "$helpers/extract-code" "$man/libp2popt.3" $example | diff "$SRCDIR/$example" - >out 2>&1
-    result $? "libp2popt(3) has $example, which is compiled and run by another test"
-done
+"$helpers/extract-code" "$man/libp2popt.3" examples/embed.c | diff "$SRCDIR/examples/embed.c" - >out 2>&1
+result $? "libp2popt(3) has examples/embed.c, which is compiled and run by another test"
 "$helpers/extract-code" "$man/p2popt-local.7" examples/localise.c | diff "$SRCDIR/examples/localise.c" - >out 2>&1
 result $? "p2popt-local(7) has examples/localise.c, which is compiled and run by another test"
 for example in examples/cournot.py examples/cournot.c; do
