@@ -42,6 +42,7 @@ typedef struct {
     int has_problem; /* --problem or --data is given */
     short_form table;
     method_choice choice;
+    int keeps_defaults; /* no --links, and the choice has set no key: a program may take another method */
 } init_request;
 
 static command self;
@@ -320,7 +321,8 @@ static void
 print_hints(const init_request *p, const p2p_swarm *swarm)
 {
     short_form_print(&self, &p->table);
-    method_choice_print(&self, &p->choice);
+    if (!p->keeps_defaults)
+        method_choice_print(&self, &p->choice);
     print_weights(swarm);
     print_consent_hint(swarm);
     if (!p->has_problem)
@@ -457,9 +459,12 @@ choose_for_program(init_request *p, p2p_swarm *swarm)
 
     if (st == P2P_OK)
         st = method_choice_apply(&p->choice, chosen, p->nodes, NULL);
+    p->keeps_defaults = !p->choice.links_given;
     for (const p2p_option *option = p2p_swarm_options(); st == P2P_OK && option->key != NULL; option++)
-        if (strcmp(p2p_swarm_get(chosen, option->key), p2p_swarm_get(swarm, option->key)) != 0)
+        if (strcmp(p2p_swarm_get(chosen, option->key), p2p_swarm_get(swarm, option->key)) != 0) {
             st = p2p_swarm_set(swarm, option->key, p2p_swarm_get(chosen, option->key));
+            p->keeps_defaults = 0;
+        }
     p2p_swarm_destroy(&chosen);
     return st;
 }
