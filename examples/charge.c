@@ -2,7 +2,7 @@
  * One charger of a car park, as a process with an event loop. Each car needs its energy before it leaves. In each hour,
  * all chargers together may draw 4 kW for each charger. No charger sends its need or its plan: see p2popt-local(7).
  *
- *     p2popt init --nodes 3 --method admm --tolerance 1e-6 --output park
+ *     p2popt init --nodes 3 --output park
  *     charge park/swarm.yaml park/node-0.cert_secret KWH HOURS
  */
 #include <math.h>

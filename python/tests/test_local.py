@@ -158,18 +158,7 @@ def test_the_platoon_follows_the_central_controller(capsys):
 
 def charge(folder, cars):
     """Run one process for each car. Returns the output, the errors and the status of each."""
-    init = [
-        os.environ["P2POPT"],
-        "init",
-        "--nodes",
-        "3",
-        "--method",
-        "admm",
-        "--tolerance",
-        "1e-8",
-        "--output",
-        folder,
-    ]
+    init = [os.environ["P2POPT"], "init", "--nodes", "3", "--tolerance", "1e-8", "--output", folder]
     subprocess.run(init, check=True, capture_output=True)
     swarm, pipes = folder / "swarm.yaml", {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
     swarm.write_text(re.sub(r'tcp://[^"]*:', f"ipc://{folder}/", swarm.read_text()))
