@@ -8,8 +8,7 @@
  * The means come from an all-reduce if the topology has one, else from gossip. The models of the nodes differ. Nodes
  * with different data converge to their local optima.
  *
- * The two means have no measurable effect on the result. a2sgd+ is our variant. In each round it also averages the next
- * k entries of the models, in cyclic order.
+ * The two means have no measurable effect on the result.
  *
  * Bhattacharya, Yu, Chowdhury, IEEE CLUSTER 2021, arXiv:2006.07405.
  */
@@ -21,13 +20,11 @@ typedef struct {
     p2p_method_options common;
     p2pi_optimiser_param optimiser_options;
     int64_t sync, per;
-    p2p_count k;
 
     p2pi_optimiser optimiser;
     p2p_collective *pairs, *models;
     const p2p_layer *layers;
     size_t blocks;
-    size_t averaged; /* entries of the model in a message */
     double *own;     /* mu+ and mu- of each block */
     p2p_vec message; /* these numbers; with gossip a final 1, which adds up the weights */
     int gossips, warned;
@@ -79,21 +76,12 @@ syncs(const a2sgd *self, const p2p_context *m)
     return self->sync > 0 && (m->round + 1) % self->sync == 0;
 }
 
-/* Returns the entries of x that are averaged in this round. The last slice overlaps the one before it. */
-static p2p_vec
-slice_of_round(const a2sgd *self, const p2p_context *m)
-{
-    const size_t d = m->x.dim, k = self->averaged, from = m->round % ((d + k - 1) / k) * k;
-
-    return p2pi_slice(m->x, from + k <= d ? from : d - k, k);
-}
-
 static p2p_status
 send_model(void *instance, p2p_context *m)
 {
     a2sgd *self = instance;
 
-    return syncs(self, m) ? p2p_send(m, self->models, p2p_view_of(slice_of_round(self, m))) : P2P_OK;
+    return syncs(self, m) ? p2p_send(m, self->models, p2p_view_of(m->x)) : P2P_OK;
 }
 
 /* Only node 0 warns. */
@@ -115,13 +103,13 @@ static p2p_status
 receive_model(void *instance, p2p_context *m)
 {
     a2sgd *self = instance;
-    const p2p_vec mean = p2pi_slice(m->g, 0, self->averaged);
+    const p2p_vec mean = m->g;
     p2p_status st = P2P_OK;
 
     if (syncs(self, m) && (st = p2p_receive(m, self->models, mean)) == P2P_OK) {
         if (self->sync > 1)
             watch_spread(self, m, p2p_view_of(mean));
-        p2p_vec_copy(slice_of_round(self, m), p2p_view_of(mean));
+        p2p_vec_copy(m->x, p2p_view_of(mean));
     }
     return st;
 }
@@ -132,7 +120,7 @@ static p2p_status
 open_means(a2sgd *self, p2p_context *m)
 {
     const p2p_collective_config pairs = { .compressor = "identity", .dim = 2 * self->blocks + 1 };
-    const p2p_collective_config models = { .compressor = "identity", .dim = self->averaged };
+    const p2p_collective_config models = { .compressor = "identity", .dim = m->x.dim };
     p2p_status st = p2pi_open_sum(m, &self->pairs, "identity", 2 * self->blocks, 0);
 
     self->gossips = st == P2P_ENOTSUP;
@@ -141,15 +129,15 @@ open_means(a2sgd *self, p2p_context *m)
     if (st != P2P_OK || self->sync == 0)
         return st;
     return self->gossips ? p2p_open(m, &self->models, &models)
-                         : p2pi_open_sum(m, &self->models, "identity", self->averaged, 1);
+                         : p2pi_open_sum(m, &self->models, "identity", m->x.dim, 1);
 }
 
 static p2p_status
-start(a2sgd *self, p2p_context *m, size_t averaged)
+a2sgd_start(void *instance, p2p_context *m)
 {
+    a2sgd *self = instance;
     p2p_status st;
 
-    self->averaged = averaged;
     self->blocks = 1;
     if (self->per == PER_LAYER)
         p2p_problem_layers(m->problem, &self->blocks, &self->layers);
@@ -162,38 +150,19 @@ start(a2sgd *self, p2p_context *m, size_t averaged)
     return p2pi_optimiser_start(&self->optimiser, m, &self->optimiser_options);
 }
 
-static p2p_status
-a2sgd_start(void *instance, p2p_context *m)
-{
-    return start(instance, m, m->x.dim);
-}
-
-static p2p_status
-a2sgd_plus_start(void *instance, p2p_context *m)
-{
-    a2sgd *self = instance;
-
-    self->sync = 1;
-    return start(self, m, p2p_count_of(self->k, m->x.dim));
-}
-
 /* ---- the tables */
 
 static const p2p_stage stages[] = { { p2pi_at_x, send_pairs, NULL, receive_pairs },
                                     { NULL, send_model, NULL, receive_model } };
 
-#define OPTIONS(averaging)                                                                                           \
-    P2PI_LR("auto"), averaging,                                                                                      \
-        P2PI_CHOICE("per", "model", "model|layer", "entries that share two means", a2sgd, per),                      \
-        P2PI_OPTIMISER_OPTIONS("sgd", a2sgd, optimiser_options), P2PI_OPTIONS_SCHEDULE, P2PI_END
-#define SYNC P2PI_INT("sync", "0", "0", "1e9", "rounds between means of the models; 0: none", a2sgd, sync)
-#define K P2PI_COUNT("k", "1%", "entries of the model that are averaged in a round", a2sgd, k)
-
-static const p2p_option a2sgd_options[] = { OPTIONS(SYNC) };
-static const p2p_option a2sgd_plus_options[] = { OPTIONS(K) };
+static const p2p_option options[] = {
+    P2PI_LR("auto"),
+    P2PI_INT("sync", "0", "0", "1e9", "rounds between means of the models; 0: none", a2sgd, sync),
+    P2PI_CHOICE("per", "model", "model|layer", "entries that share two means", a2sgd, per),
+    P2PI_OPTIMISER_OPTIONS("sgd", a2sgd, optimiser_options),
+    P2PI_OPTIONS_SCHEDULE,
+    P2PI_END
+};
 
 P2PI_METHOD(a2sgd, a2sgd, optimiser, "a2sgd", "A2SGD: local SGD that averages only two numbers per round",
-            "arXiv:2006.07405", a2sgd_options, .start = a2sgd_start, P2PI_STAGES(stages), .compressor = "auto");
-P2PI_METHOD(a2sgd_plus, a2sgd, optimiser, "a2sgd+", "a2sgd that also averages k entries of the models in each round",
-            "arXiv:2006.07405", a2sgd_plus_options, .start = a2sgd_plus_start, P2PI_STAGES(stages),
-            .compressor = "auto");
+            "arXiv:2006.07405", options, .start = a2sgd_start, P2PI_STAGES(stages), .compressor = "auto");

@@ -164,19 +164,6 @@ START_TEST(liec_follows_a_schedule)
 }
 END_TEST
 
-START_TEST(a2sgd_plus_averages_the_entries_in_turn)
-{
-    static const size_t first[] = { 0, 8, 12, 0 };
-
-    run("a2sgd+:k=8,step=0.1/L", "auto", 0);
-    for (uint32_t round = 0; round < 4; round++) {
-        ck_ok(lockstep_round(&t.swarm, round));
-        for (size_t j = 0; j < D; j++)
-            ck_assert_int_eq(model(1)[j] == model(2)[j], j >= first[round] && j < first[round] + 8);
-    }
-}
-END_TEST
-
 /* Rounds 0 to 10 and round 13 send whole matrices. Without the compression error, they are gradient steps. */
 START_TEST(greedylore_has_the_schedule_of_its_authors)
 {
@@ -250,7 +237,6 @@ papers_suite(void)
     tcase_add_test(tc, mcm_and_marina_have_the_constants_of_their_papers);
     tcase_add_test(tc, adacgd_uses_its_default_levels);
     tcase_add_test(tc, liec_follows_a_schedule);
-    tcase_add_test(tc, a2sgd_plus_averages_the_entries_in_turn);
     tcase_add_test(tc, greedylore_has_the_schedule_of_its_authors);
     tcase_add_loop_test(tc, threelc_keeps_its_code_unless_another_one_is_given, 0, 2);
     tcase_add_loop_test(tc, sketched_ams_sends_short_vectors_once, 0, 2);
