@@ -27,7 +27,7 @@ typedef struct {
     uint32_t number;                      /* of the sums that the sender has finished */
     uint32_t oldest;                      /* number of the first result that it still stores */
     uint8_t history[P2PI_SUM_HASH_BYTES]; /* hash of all its results */
-    uint8_t key[P2PI_SUM_HASH_BYTES];     /* its public key for masks; zeros without masks */
+    uint8_t key[P2PI_SUM_HASH_BYTES];     /* its public key for masks */
     uint8_t held[P2PI_SUM_HASH_BYTES];    /* tag of the share that it has of the receiver; zeros: none */
     uint8_t tag[P2PI_SUM_HASH_BYTES];     /* of a share */
     uint32_t result;                      /* number of a result */

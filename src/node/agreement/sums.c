@@ -32,12 +32,12 @@ typedef struct {
 struct p2pi_sums {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    p2pi_pair_masks *masks; /* NULL: the run is not masked */
+    p2pi_pair_masks *masks;
     p2pi_sum_history history;
     int has_begun, has_replayed, is_over;
     struct {
         const char *name; /* NULL: no sum is open */
-        uint64_t *share;  /* without masks */
+        uint64_t *share;  /* before it is masked */
         size_t count, words;
     } open;
     p2pi_sum_result result; /* of the next sum; it may arrive before that is open */
@@ -51,7 +51,7 @@ p2pi_sums_new(p2pi_sums **out, const p2pi_node_state *node, p2pi_outbox *outbox)
 {
     if ((*out = P2PI_COMPONENT(p2pi_sums, node, .outbox = outbox)) == NULL)
         return P2P_ENOMEM;
-    return node->masked ? p2pi_pair_masks_new(&(*out)->masks, p2p_swarm_size(node->swarm), node->rank) : P2P_OK;
+    return p2pi_pair_masks_new(&(*out)->masks, p2p_swarm_size(node->swarm), node->rank);
 }
 
 void
@@ -100,8 +100,7 @@ neighbour_of(p2pi_sums *self, size_t i)
         return n;
     p2pi_packet_release(self->node, &n->packet);
     *n = (sum_peer){ .session = self->node->sessions[i].number, .has_worked = 1 };
-    if (self->masks != NULL)
-        p2pi_pair_masks_learn(self->masks, self->node->near.peers[i], NULL);
+    p2pi_pair_masks_learn(self->masks, self->node->near.peers[i], NULL);
     return n;
 }
 
@@ -135,16 +134,6 @@ share_bytes(const p2pi_sums *self)
     return self->open.count * self->open.words * sizeof *self->open.share;
 }
 
-/* Returns 0 if a key is missing. The hash of the history differs for each sum. A tag is never all zeros. */
-static int
-find_tag(const p2pi_sums *self, p2pi_bytes32 *tag)
-{
-    if (self->masks != NULL)
-        return p2pi_pair_masks_tag(self->masks, &self->history.hash, tag);
-    crypto_generichash(tag->bytes, sizeof tag->bytes, self->history.hash.bytes, sizeof self->history.hash, NULL, 0);
-    return 1;
-}
-
 static int
 has_all_children(p2pi_sums *self, const p2pi_bytes32 *tag)
 {
@@ -175,8 +164,7 @@ add_subtree(p2pi_sums *self, const p2pi_bytes32 *tag)
         return NULL;
     }
     memcpy(total, self->open.share, share_bytes(self));
-    if (self->masks != NULL)
-        p2pi_pair_masks_apply(self->masks, tag, total, self->open.count, self->open.words);
+    p2pi_pair_masks_apply(self->masks, tag, total, self->open.count, self->open.words);
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (p2pi_tree_is_child(self->node, i))
             p2pi_fixed_add(total, self->of[i].share.entries, self->open.count, self->open.words, 0);
@@ -226,8 +214,7 @@ send_to(p2pi_sums *self, size_t i, p2pi_sum_message m)
     m.number = n->announced = self->history.number;
     m.oldest = self->history.oldest;
     memcpy(m.history, &self->history.hash, sizeof m.history);
-    if (self->masks != NULL)
-        memcpy(m.key, p2pi_pair_masks_key(self->masks), sizeof m.key);
+    memcpy(m.key, p2pi_pair_masks_key(self->masks), sizeof m.key);
     if (n->packet != NULL)
         memcpy(m.held, n->share.tag, sizeof m.held);
     if (m.form != P2PI_SUM_STATUS)
@@ -262,8 +249,8 @@ contribute(p2pi_sums *self, int ticks)
     p2pi_bytes32 tag;
     uint64_t *total;
 
-    if (is_behind(self) || !find_tag(self, &tag) || !has_all_children(self, &tag) ||
-        (parent != P2PI_NOBODY && !parent_needs(self, parent, &tag, ticks)) ||
+    if (is_behind(self) || !p2pi_pair_masks_tag(self->masks, &self->history.hash, &tag) ||
+        !has_all_children(self, &tag) || (parent != P2PI_NOBODY && !parent_needs(self, parent, &tag, ticks)) ||
         (total = add_subtree(self, &tag)) == NULL)
         return;
     if (parent == P2PI_NOBODY)
@@ -277,7 +264,6 @@ contribute(p2pi_sums *self, int ticks)
     free(total);
 }
 
-/* Without masks, the rounds go on while a node is absent. A node that rejoins may then need any neighbour. */
 static void
 serve(p2pi_sums *self, size_t i, int ticks)
 {
@@ -285,8 +271,7 @@ serve(p2pi_sums *self, size_t i, int ticks)
     const uint32_t wanted = n->status.number;
     const p2pi_sum_result *result = p2pi_sum_history_get(&self->history, wanted);
 
-    if (result == NULL || n->status.serial == 0 ||
-        !(is_in_tree(self, i) || (ticks && (self->masks == NULL || self->is_over))) ||
+    if (result == NULL || n->status.serial == 0 || !(is_in_tree(self, i) || (ticks && self->is_over)) ||
         (wanted < n->served && !(ticks && has_answered(n))))
         return;
     n->served = wanted + 1;
@@ -297,17 +282,13 @@ serve(p2pi_sums *self, size_t i, int ticks)
                                 .len = result->count * sizeof *result->sums });
 }
 
-/* In a masked run, the status also serves as a heartbeat. */
+/* The status also serves as a heartbeat. */
 static int
 status_is_due(const p2pi_sums *self, size_t i, int ticks)
 {
     const sum_peer *n = &self->of[i];
 
-    if ((ticks || n->serial == 0) && (self->masks != NULL || self->open.name != NULL))
-        return 1;
-    if (ticks)
-        return n->status.serial > 0 && (p2pi_sums_lags(self, i) || n->announced != self->history.number);
-    return n->serial > 0 && n->announced != self->history.number && is_in_tree(self, i);
+    return ticks || n->serial == 0 || (n->announced != self->history.number && is_in_tree(self, i));
 }
 
 /* A site that has begun no sum may be about to refuse the run. It keeps its key, so no other site sends a share. */
@@ -381,7 +362,7 @@ p2pi_sums_take(p2pi_sums *self, p2pi_node_message *message)
     if (m.form == P2PI_SUM_SHARE && !p2pi_tree_is_child(self->node, i))
         return p2pi_because(P2PI_INVALID, "a share of a node that is no child of this node");
     memcpy(&key, m.key, sizeof key);
-    if (self->masks != NULL && p2pi_pair_masks_learn(self->masks, message->header.sender, &key) != P2P_OK)
+    if (p2pi_pair_masks_learn(self->masks, message->header.sender, &key) != P2P_OK)
         return P2PI_INVALID;
     n->status = m;
     compare_histories(self, i);

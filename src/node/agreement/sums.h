@@ -1,8 +1,8 @@
 /*
  * Exact sums of vectors over all nodes. All nodes begin the same sums in the same order, one at a time.
  *
- * A node encodes its share as fixed-point numbers. In a masked run it adds its masks (collective/pair_masks.h). The
- * shares are added up the spanning tree, and the result is sent down. A sum is never made without a node: it waits.
+ * A node encodes its share as fixed-point numbers, and adds its masks (collective/pair_masks.h). The shares are
+ * added up the spanning tree, and the result is sent down. A sum is never made without a node: it waits.
  *
  * Each node keeps the results. A node that starts again begins the same sums, gets their results from its neighbours,
  * and thus arrives at the open sum. Its new key changes the tag of that sum, so all nodes mask their shares again.

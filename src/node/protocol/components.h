@@ -125,7 +125,7 @@ struct p2pi_machine {
     p2pi_model_sync *model_sync;         /* NULL unless every node is a root with a robust aggregator */
     p2pi_option_changes *option_changes; /* NULL until an option changes */
     p2pi_means *means;                   /* NULL until the first mean */
-    p2pi_sums *sums;                     /* NULL until the first sum, unless the run is masked */
+    p2pi_sums *sums;                     /* NULL unless the run is masked */
     p2pi_engine *engine;                 /* NULL until the swarm has agreed on the constants */
 
     struct { /* assembly.c */

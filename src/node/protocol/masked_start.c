@@ -21,7 +21,7 @@ p2pi_masked_start_assemble(p2pi_machine *self)
     if (self->node.layout->removed != SIZE_MAX)
         return p2p_fail(P2P_EINVAL, "node %zu has no key, and a run cannot begin without it: delete its entry",
                         self->node.layout->removed);
-    if ((st = p2pi_summaries_prepare(self)) != P2P_OK)
+    if ((st = p2pi_sums_new(&self->sums, &self->node, self->outbox)) != P2P_OK)
         return st;
     return p2pi_tables_bind(self->tables, self->checkpoints);
 }

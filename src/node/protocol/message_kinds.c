@@ -9,7 +9,6 @@
 #include "node/protocol/rounds.h"
 #include "node/protocol/start_model.h"
 #include "node/protocol/starting.h"
-#include "node/protocol/summaries.h"
 
 /* ---- handshakes */
 
@@ -231,28 +230,19 @@ take_check(p2pi_machine *self, p2pi_node_message *message)
     return self->optimality != NULL ? p2pi_optimality_take(self->optimality, message) : P2PI_NO_CHANGE;
 }
 
+/* A masked run has no offers. A sum shows that its sender is back. */
 static p2pi_change
 take_sum(p2pi_machine *self, p2pi_node_message *message)
 {
-    if (self->node.tolerated > 0 || !p2pi_ending_ok(self, p2pi_summaries_prepare(self)))
-        return P2PI_NO_CHANGE;
+    const p2pi_phase phase = self->node.phase;
+
     if (p2pi_sums_take(self->sums, message) == P2PI_INVALID)
         return P2PI_INVALID;
-    if (self->node.phase < P2PI_RUNNING)
+    if (phase < P2PI_RUNNING)
         self->mode->advance_start(self, 0);
-    return P2PI_NO_CHANGE;
-}
-
-/* A masked run has no offers. A sum shows that its sender is back. */
-static p2pi_change
-take_masked_sum(p2pi_machine *self, p2pi_node_message *message)
-{
-    const int was_running = self->node.phase == P2PI_RUNNING;
-    const p2pi_change change = take_sum(self, message);
-
-    if (was_running && change != P2PI_INVALID)
+    else if (phase == P2PI_RUNNING)
         self->mode->restore(self, message->from);
-    return change;
+    return P2PI_NO_CHANGE;
 }
 
 /* Changed options and means are unneeded unless they accompany a vector. */
@@ -415,7 +405,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_MODEL_SYNC] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_sync } },
     [P2PI_CHECK] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_check } },
     [P2PI_SET] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced } },
-    [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_sum, take_masked_sum } },
+    [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { ignore, take_sum } },
     [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced } },
 
     [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_heartbeat, ignore } },

@@ -5,12 +5,6 @@
 
 #include <stdlib.h>
 
-p2p_status
-p2pi_summaries_prepare(p2pi_machine *self)
-{
-    return self->sums != NULL ? P2P_OK : p2pi_sums_new(&self->sums, &self->node, self->outbox);
-}
-
 static size_t
 words_of(const p2pi_machine *self, const p2pi_summary *summary)
 {
@@ -21,9 +15,9 @@ static p2p_status
 begin_sum(p2pi_machine *self, const p2pi_summary *summary, void *owner, size_t count)
 {
     double *share = calloc(count, sizeof *share);
-    p2p_status st = share != NULL ? p2pi_summaries_prepare(self) : p2pi_fail_memory("sums", count * sizeof *share);
+    p2p_status st = share != NULL ? summary->fill(owner, share) : p2pi_fail_memory("sums", count * sizeof *share);
 
-    if (st == P2P_OK && (st = summary->fill(owner, share)) == P2P_OK)
+    if (st == P2P_OK)
         st = p2pi_sums_begin(self->sums, summary->name, share, count, words_of(self, summary));
     free(share);
     self->run.waits_since = self->node.now;

@@ -4,9 +4,6 @@
 
 #include "node/protocol/components.h"
 
-/** Make the component for sums, unless it exists. Errors of p2pi_sums_new. */
-p2p_status p2pi_summaries_prepare(p2pi_machine *self);
-
 /**
  * Make the sums of a list, as far as their results have arrived. *done counts its finished summaries.
  * Returns 1 if all are finished, and the node has not ended.
