@@ -45,7 +45,7 @@ check-portable: test-programs
 # The log of a script depends on the programs that the script runs.
 script_logs = $(dist_check_SCRIPTS:.sh=.log)
 if WITH_TOOL
-$(script_logs): $(bin_PROGRAMS) json_value$(EXEEXT)
+$(script_logs): $(bin_PROGRAMS) json_value$(EXEEXT) fix_noise$(EXEEXT)
 endif
 %D%/results.log: message_digests$(EXEEXT)
 %D%/python.log %D%/python-extras.log %D%/frameworks.log %D%/bench.log %D%/web.log: $(python_DATA)

@@ -12,11 +12,13 @@ show_logs() {
     for log in ./*.log; do grep -v '^round\|^ ' "$log" | tail -n 6 | sed "s|^|$log: |"; done
     return 1
 }
-# scene NAME: end the sites that a failed test has left, and enter a new folder with copies of the tables and no records.
+# scene NAME: end the sites that a failed test has left, and enter a new folder with copies of the tables.
+# Their records have a fixed secret, and no study.
 scene() {
     [ -z "$started" ] || { kill -9 $started; wait; } 2>/dev/null
     started=
-    mkdir "$work/$1" && cd "$work/$1" && cp -R ../[0-9] . && : >tickets && export XDG_STATE_HOME="$PWD/records"
+    mkdir "$work/$1" && cd "$work/$1" && cp -R ../[0-9] . && : >tickets && export XDG_STATE_HOME="$PWD/records" &&
+        { [ ! -e 0/mine.csv ] || fix_noise [0-9]/mine.csv; }
 }
 # start NAME FOLDER COMMAND...: $pidNAME is its process, and NAME.log has its output.
 start() {

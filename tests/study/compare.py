@@ -2,6 +2,7 @@
 
 Usage: compare.py [--may-refuse] FOLDER...    references.R writes such folders. The variable P2POPT names the tool.
 With --may-refuse, a refusal by the rule is no failure, and the first model of the study then runs alone.
+The noise is the same in each run if the variable BUILDDIR names the folder of the program fix_noise.
 """
 
 import csv
@@ -53,12 +54,24 @@ def describe(study: str, nodes: int, work: Path) -> None:
     (work / "swarm.yaml").write_text("\n".join(lines) + "\n")
 
 
+def environment_of(site: Path) -> dict:
+    """Each site has its own records."""
+    return {**os.environ, "XDG_STATE_HOME": str(site / "state")}
+
+
+def fix_noise(nodes: int, work: Path) -> None:
+    for site in (work / str(rank) for rank in range(nodes)):
+        subprocess.run(
+            [os.environ["BUILDDIR"] + "/fix_noise", site / "table.csv"], env=environment_of(site), check=True
+        )
+
+
 def run_nodes(nodes: int, work: Path, options: list[str]) -> list[tuple[int, str]]:
-    """Return the status and the log of each node. Each site has its own records."""
+    """Return the status and the log of each node."""
     command = ["timeout", "200", TOOL, *"node --swarm ../swarm.yaml --certificate site.cert_secret".split(), *options]
     quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.PIPE, "text": True}
     running = [
-        subprocess.Popen(command, cwd=site, env={**os.environ, "XDG_STATE_HOME": str(site / "state")}, **quiet)
+        subprocess.Popen(command, cwd=site, env=environment_of(site), **quiet)
         for site in (work / str(rank) for rank in range(nodes))
     ]
     logs = [process.communicate()[1] for process in running]
@@ -72,11 +85,14 @@ def run_study(rows: list[dict], study: str, sums: str) -> dict:
         work = Path(name)
         nodes = write_sites(rows, work)
         describe(f"{study}sums: {sums}\n", nodes, work)
+        if "BUILDDIR" in os.environ:
+            fix_noise(nodes, work)
         for options in ["--dry-run"], ["--output", "out"]:
             for status, log in run_nodes(nodes, work, consent + options):
                 if status != 0 and re.search("stands out|expected none, or at least|a site refuses", log):
                     raise Refusal(log.splitlines()[-1])
                 assert status == 0, log
+        assert len(list(work.glob("*/state/p2popt/records/*"))) == nodes, "a site has not used its prepared record"
         texts = {(work / str(rank) / "out/study.json").read_text() for rank in range(nodes)}
     assert len(texts) == 1, "the sites have different results"
     return json.loads(texts.pop())

@@ -12,6 +12,7 @@ tables() {
         awk -v site=$rank -v rows="$2" 'function draw() { seed = seed * 16807 % 2147483647; return seed / 2147483647 }
             BEGIN { seed = 4711 + 100003 * site; OFS = ","; print "'"$3"'"; for (j = 0; j < rows; j++) { '"$4"' } }' >$rank/t.csv
     done
+    fix_noise 0/t.csv && for rank in 1 2; do (XDG_STATE_HOME=$PWD/records$rank && fix_noise $rank/t.csv) || return 1; done
 }
 meet() {
     start 0 0 sh -c 'exec "$@" >../tickets' sh p2popt invite --nodes 3 --yes $here "$@"

@@ -9,7 +9,8 @@ if ! make_internet 2>/dev/null; then
     echo "1..0 # SKIP needs network namespaces, and the packages of tools/setup check-all long"
     exit
 fi
-pooled_fit 4 write && start_proxies && start_relay || exit 99
+export XDG_STATE_HOME="$work/records"
+pooled_fit 4 write && fix_noise [0-3]/mine.csv && start_proxies && start_relay || exit 99
 serve public tcpdump -i wan -Z root --immediate-mode -U -n -w "$work/capture"
 wait_for 60 grep -qa 'listening on' servers.log || exit 99
 
