@@ -10,6 +10,7 @@
 #include "random_choice.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -62,8 +63,9 @@ static const struct {
     { "gd", "complete", "tolerate", "1" },
 };
 
+/* given: replaces a method of the list, or NULL. */
 static void
-draw_method(study *self)
+draw_method(study *self, const char *given)
 {
     static const char *const graphs[] = { "complete", "star", "ring", "path", "torus:rows=2,cols=4" };
     const size_t family = (size_t)below(&self->random, 2 * COUNT(families));
@@ -72,6 +74,8 @@ draw_method(study *self)
     while (p2pi_method_table(methods) != NULL)
         methods++;
     self->recipe.method = p2pi_method_entry((size_t)below(&self->random, (double)methods))->name;
+    if (given != NULL)
+        self->recipe.method = given;
     /* Most methods of the list need one of the first two graphs. */
     self->recipe.topology = graphs[(size_t)below(
         &self->random, family < COUNT(families) || below(&self->random, 1) < 0.3 ? COUNT(graphs) : 2)];
@@ -151,11 +155,10 @@ run_undisturbed(study *self, uint32_t rounds)
 static int
 has_exact_method(const study *self)
 {
-    size_t i = 0;
-
-    while (strcmp(p2pi_method_entry(i)->name, self->recipe.method) != 0)
-        i++;
-    return (p2pi_method_table(i)->traits & P2P_METHOD_EXACT) != 0;
+    for (size_t i = 0; p2pi_method_entry(i) != NULL; i++)
+        if (strcmp(p2pi_method_entry(i)->name, self->recipe.method) == 0)
+            return (p2pi_method_table(i)->traits & P2P_METHOD_EXACT) != 0;
+    return 0;
 }
 
 /* A method says itself which graphs it needs. One that is slow on this graph runs like an inexact one. */
@@ -327,17 +330,18 @@ link_study(uint64_t seed, int verbose)
 {
     P2PI_FLUSHED;
     study self = { .random = p2p_random_open(seed, 7, 0, P2P_STREAM_CHANNEL) };
+    const char *given = getenv("LISTED");
     p2p_status st;
 
     do {
         self = (study){ .random = self.random,
                         .recipe = { seed, .compressor = "auto", .on_log = verbose ? world_print_log : NULL,
                                     .speedup = SPEEDUP } };
-        draw_method(&self);
+        draw_method(&self, given);
         self.recipe.hides = hiding_of(&self);
         if ((st = find_setting(&self)) != P2P_OK && verbose)
             printf("# %s does not run here: %s\n", self.recipe.method, p2p_last_error());
-    } while (st == P2P_ENOTSUP || st == P2P_EINVAL);
+    } while (given == NULL && (st == P2P_ENOTSUP || st == P2P_EINVAL));
     if (st == P2P_OK) {
         draw_faults(&self);
         faults_print(self.faults, verbose ? self.count : 0);

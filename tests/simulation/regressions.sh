@@ -1,20 +1,22 @@
 #!/bin/sh
 # Episodes of the random simulation that have once failed. The output is TAP.
+# SEED:METHOD names the method that the seed has drawn from the list of all methods, because that list changes.
 count=0
 while read -r part seed subject; do
     count=$((count + 1))
-    log=$(PART=$part SEED=$seed EPISODES=1 OPENBLAS_NUM_THREADS=1 "$BUILDDIR/simulation") || {
+    case $seed in *:*) export LISTED="${seed#*:}" ;; *) unset LISTED ;; esac
+    log=$(PART=$part SEED=${seed%:*} EPISODES=1 OPENBLAS_NUM_THREADS=1 "$BUILDDIR/simulation") || {
         echo "$log" | sed 's/^/# /'
         printf 'not '
     }
     echo "ok $count - $part $seed: $subject"
 done <<END
 programs 700330 a node that rejoins asks the next neighbour for the model if the first one leaves
-links 7000489 a slow edge stays down after one of its ends has returned
-links 8000223 the same, and the other end is quarantined
-links 8000312 the same, after another edge has failed
+links 7000489:cafe a slow edge stays down after one of its ends has returned
+links 8000223:3pcv1 the same, and the other end is quarantined
+links 8000312:dasha the same, after another edge has failed
 links 8000558 lost messages move the models of robust roots whose edges have all worked
-links 8000577 the roots of byz-ef21 have one momentum after they have followed the leader
+links 8000577:byz-ef21 the roots of byz-ef21 have one momentum after they have followed the leader
 links 7000738 a slow site delays each hop of a ring
 links 8000404 the same, without another fault
 links 8000670 the same, with a flapping edge
@@ -23,7 +25,7 @@ links 10001326 an edge of a ring flaps until the last round
 faults 10000641 a slow edge delivers the hellos of ten minutes at once
 faults 10002435 two sites reply to each hello with a later one
 links 10003834 a ring falls apart again in its last rounds
-links 10004563 a worker fails again in the last round
+links 10004563:three-pillars a worker fails again in the last round
 links 10006433 lost messages raise the penalties of admm without a limit
 tables 8000184 a site leaves while it should forward the result of the last check
 END

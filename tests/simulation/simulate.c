@@ -8,6 +8,7 @@
  *     DURATION  seconds after which no further episode begins. Default: 120, or no limit with EPISODES
  *     PART      runs only this part of an episode: faults, links, tables, programs, fleet or masks
  *     METHOD    replaces the drawn method, as "METHOD COMPRESSOR TOPOLOGY"
+ *     LISTED    replaces the method that the part links draws from the list of all methods
  *     SPEEDUP   rounds per minute. 60 tries more seeds in the same time, and fewer years. Default: 60, and 1 for
  *               every 128th seed
  *     COMMIT    name of the sources, for the report of a failure
