@@ -95,13 +95,16 @@ awk 'BEGIN {
 # No formula gives the eigenvalues of this graph.
 common="topology=edges:0-1/1-2/2-3/3-4/4-0/0-2 problem=logistic:lambda=0.05 data=table.csv rounds=60"
 gives_equal_results() { small 5 sim $common "$@" >small.out && full 5 sim $common "$@" >full.out && agree small.out full.out 5; }
+# The eigenvalues of the two libraries differ in their last bits. With a quantiser, this difference can grow until it is
+# as large as the compression error, and then falls with it. So acold is compared in its first rounds, and at the optimum.
 while read -r settings; do
     unless "$no_full" "both libraries agree: $settings" gives_equal_results $settings
 done <<END
 method=cold compressor=qinf:bits=2 tolerance=1e-9 rounds=1000
 method=cold compressor=topk:k=2 mixing=best-constant
 method=dyna-cold:decay=0.99 compressor=binary
-method=acold compressor=qinf:bits=4 mixing=lazy
+method=acold compressor=qinf:bits=4 mixing=lazy rounds=10
+method=acold compressor=qinf:bits=4 mixing=lazy rounds=200
 method=choco compressor=qsgd problem=mlp:hidden=4
 method=cold aggregator=trimmed-mean:f=1 topology=complete
 method=cold compressor=randk:k=3 batch=4
@@ -131,6 +134,11 @@ forms_one_swarm() {
     mixed 5 "$cold mixing=best-constant round-timeout=100" && full 5 sim $cold mixing=best-constant >full.out && agree mixed.out full.out 5
 }
 unless "$no_full" "small and full nodes form one encrypted swarm" forms_one_swarm
+has_one_optimum() {
+    accelerated="$common method=acold compressor=qinf:bits=4 mixing=lazy rounds=200"
+    mixed 5 "$accelerated round-timeout=100" && full 5 sim $accelerated >full.out && agree mixed.out full.out 5
+}
+unless "$no_full" "they reach the optimum although their automatic parameters differ by rounding" has_one_optimum
 refuses_zstd() { mixed 2 "problem=quadratic" zstd=yes && said node.0 zstd && said node.1 zstd; }
 unless "$no_full" "they refuse each other if the full node packs its messages" refuses_zstd
 plan
