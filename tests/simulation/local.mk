@@ -2,8 +2,8 @@ world_sources = %D%/episode.c %D%/episode.h %D%/faults.c %D%/faults.h %D%/invari
 	%D%/scratch_folder.c %D%/scratch_folder.h %D%/world.c %D%/world.h
 world_ldflags = $(AM_LDFLAGS) -Wl,--wrap=fsync,--wrap=p2pi_checkpoint_save
 
-check_PROGRAMS += check_hospitals check_last_steps check_masks simulation
-TESTS += check_hospitals check_last_steps check_masks
+check_PROGRAMS += check_hospitals check_last_steps check_masks check_study_cuts simulation
+TESTS += check_hospitals check_last_steps check_masks check_study_cuts
 check_hospitals_SOURCES = %D%/check_hospitals.c $(world_sources)
 check_hospitals_CPPFLAGS = $(unit_cppflags)
 check_hospitals_CFLAGS = $(unit_cflags)
@@ -19,6 +19,11 @@ check_masks_CPPFLAGS = $(unit_cppflags)
 check_masks_CFLAGS = $(unit_cflags)
 check_masks_LDADD = $(unit_ldadd)
 check_masks_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=crypto_stream_chacha20
+check_study_cuts_SOURCES = %D%/check_study_cuts.c %D%/cluster.c %D%/cluster.h %D%/random_choice.h \
+	%D%/site_tables.c %D%/site_tables.h
+check_study_cuts_CPPFLAGS = $(unit_cppflags)
+check_study_cuts_CFLAGS = $(unit_cflags)
+check_study_cuts_LDADD = $(unit_ldadd)
 simulation_SOURCES = %D%/simulate.c $(world_sources) \
 	%D%/cluster.c %D%/cluster.h %D%/fleet_study.c %D%/link_study.c %D%/link_study.h \
 	%D%/model_check.c %D%/model_check.h %D%/program_study.c \
