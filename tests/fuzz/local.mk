@@ -1,6 +1,7 @@
 # Targets for libFuzzer; tools/fuzz builds and runs them. Without it they are check programs that run their corpus: a
 # target's folder in corpus/ is FUZZ_CORPUS.
 fuzz_programs = \
+	fuzz_averager \
 	fuzz_card \
 	fuzz_checkpoint \
 	fuzz_compress \
@@ -39,6 +40,11 @@ EXTRA_PROGRAMS += compressor_seeds
 compressor_seeds_SOURCES = %D%/compressor_seeds.c tests/contract/compressor_specs.c tests/contract/compressor_specs.h
 compressor_seeds_CPPFLAGS = $(fuzz_cppflags) -I$(top_srcdir)/tests/contract
 compressor_seeds_LDADD = libcore.la
+
+fuzz_averager_SOURCES = %D%/fuzz_averager.c $(fuzz_driver)
+fuzz_averager_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"averager\"
+fuzz_averager_LDFLAGS = $(fuzz_ldflags)
+fuzz_averager_LDADD = libcore.la
 
 fuzz_checkpoint_SOURCES = %D%/fuzz_checkpoint.c $(fuzz_driver)
 fuzz_checkpoint_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"checkpoint\"
