@@ -3,17 +3,23 @@
 import socket
 import threading
 
+reserved = []
+
 
 def in_thread(function, *arguments):
     threading.Thread(target=function, args=arguments, daemon=True).start()
 
 
 def free_ports(count):
-    servers = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [server.getsockname()[1] for server in servers]
-    for server in servers:
-        server.close()
-    return ports
+    """The ports stay bound, so the system gives them to no other socket, not even while a node restarts.
+
+    A node can still listen there, because both sockets have SO_REUSEADDR.
+    """
+    for _ in range(count):
+        reserved.append(socket.socket())
+        reserved[-1].setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved[-1].bind(("127.0.0.1", 0))
+    return [holder.getsockname()[1] for holder in reserved[-count:]]
 
 
 class Forwarder:
