@@ -26,16 +26,20 @@ continues(const p2pi_taking *self, size_t sender, const p2pi_letter *letter)
            letter->total == self->len && letter->offset == self->received;
 }
 
+/* The memory grows with the portions, so a false total costs nothing. */
 p2p_status
 p2pi_taking_add(p2pi_taking *self, size_t sender, const p2pi_letter *letter)
 {
+    uint8_t *grown;
+
     if (letter->offset == 0) {
         p2pi_taking_clear(self);
-        *self = (p2pi_taking){ malloc((size_t)letter->total + 1), (size_t)letter->total, 0, sender, letter->lineage };
-        if (self->bytes == NULL)
-            return p2pi_fail_memory("the state of the leader", self->len);
+        *self = (p2pi_taking){ NULL, (size_t)letter->total, 0, sender, letter->lineage };
     } else if (!continues(self, sender, letter))
         return P2P_OK;
+    if ((grown = realloc(self->bytes, self->received + letter->len + 1)) == NULL)
+        return p2pi_fail_memory("the state of the leader", self->len);
+    self->bytes = grown;
     memcpy(self->bytes + self->received, letter->bytes, letter->len);
     self->received += letter->len;
     return P2P_OK;
