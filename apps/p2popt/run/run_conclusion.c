@@ -67,6 +67,7 @@ explain_slowness(const local_run *run, const run_outcome *o, const double *x)
                       .x = x,
                       .rounds = o->last.round,
                       .end = o->end,
+                      .no_better = o->last.verdict.no_better,
                       .method_named = run->request.choice.method != NULL,
                       .inaccurate = run->missed || far };
 

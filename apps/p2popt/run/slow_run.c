@@ -160,7 +160,7 @@ explain_method(double condition, FILE *out)
     else
         terminal_line(
             out,
-            "slow: the condition number, about %.2g, and the spectral gap are not the reason. The step size "
+            "slow: the condition number, about %.3g, and the spectral gap are not the reason. The step size "
             "may be too large. Try p2popt tune, more --rounds, less compression, or --method auto",
             condition);
 }
@@ -188,6 +188,8 @@ slow_run_explain(const slow_run *run, FILE *out)
     by_condition =
         p2p_swarm_tolerated(run->swarm) == 0 && condition >= LARGE_CONDITION && digits * condition >= run->rounds;
     by_graph = 1 / gap >= SLOW_MIXING && digits / gap >= run->rounds;
+    if (run->no_better) /* more rounds would not help */
+        by_condition = by_graph = 0;
     if (by_condition)
         explain_condition(run, condition, out);
     if (by_graph)

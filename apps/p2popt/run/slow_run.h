@@ -12,6 +12,7 @@ typedef struct {
     uint32_t rounds;
     p2p_end end;
     int inaccurate;       /* the solution is known or suspected to be far from the optimum */
+    int no_better;        /* than the start */
     int method_named;     /* the user has not left the choice to --method auto */
     const p2p_data *data; /* of any node, or NULL */
 } slow_run;
