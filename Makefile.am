@@ -18,7 +18,9 @@ TEST_EXTENSIONS = .sh
 dist_check_SCRIPTS =
 check_SCRIPTS =
 dist_man_MANS =
-EXTRA_DIST = README.md CONTRIBUTING.md NEWS LICENSE .clang-format doc/ARCHITECTURE.md doc/SECURITY.md doc/PERFORMANCE.md
+# Several manual pages refer to this file.
+dist_doc_DATA = doc/SECURITY.md
+EXTRA_DIST = README.md CONTRIBUTING.md NEWS LICENSE .clang-format doc/ARCHITECTURE.md doc/PERFORMANCE.md
 EXTRA_DIST += doc/page.png debian conda CITATION.cff .github
 CLEANFILES =
 

@@ -42,6 +42,11 @@ check "a function without its own comment gets no page" omits_uncommented
 
 has_all_examples() { (cd "$SRCDIR/examples" && find . -name '*.[ch]' -o -name '*.cc') | (cd "$examples" && xargs ls); }
 check "all examples in C and C++ are installed" has_all_examples
+has_named_files() {
+    sed -n 's/^\.\(It \)\{0,1\}Pa share\/doc\/p2popt\/\([^ ]*\).*/\2/p' "$SRCDIR"/man/*.[1357] >named &&
+        said named SECURITY.md && (cd "$examples/.." && xargs ls -d) <named
+}
+check "the documents and examples that the manual names are installed" has_named_files
 builds_with_cmake() {
     cp -R "$examples" project && cmake -S project -B project/build -DCMAKE_PREFIX_PATH="${package%/lib*}" &&
         MAKEFLAGS='' cmake --build project/build && env -u LD_LIBRARY_PATH project/build/embed >embed.out &&

@@ -40,7 +40,7 @@ typedef struct p2p_collective p2p_collective;
  */
 typedef struct p2p_duals p2p_duals;
 
-/** Step sizes by round, see option schedule in p2popt-methods(7). */
+/** Step sizes by round, see option schedule in p2popt-training(7). */
 typedef struct {
     int64_t kind, warmup, every, total;
     double factor, least, decay, power;
