@@ -208,6 +208,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_inbox_free(self->inbox);
     p2pi_link_state_free(self->link_state);
     free(self->checked.list);
+    free(self->complete.list);
     p2pi_start_values_free(self->start_values);
     p2pi_signed_digests_free(self->signed_digests);
     p2pi_model_transfer_free(self->model_transfer);

@@ -195,6 +195,7 @@ struct p2pi_machine {
     } failed;
     p2pi_work_clock work;   /* rounds.c */
     p2pi_absences checked;  /* rounds.c: the absences during the last optimality check */
+    p2pi_absences complete; /* rounds.c: the absences when all nodes were last in reach */
     int edges_changed;      /* changes.c, returning.c: an edge has changed since the models were made equal */
     uint32_t drifting;      /* returning.c: consecutive rounds in which the models may have differed */
     struct {                /* sitting_out.c */

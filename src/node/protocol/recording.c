@@ -32,17 +32,21 @@ p2pi_recording_point(const p2pi_machine *self)
 
 /*
  * A node that fails or returns after the last check changes neither the solution nor its bound. But a link-state update
- * can be late. The list from the start of the check then does not fit the number of its terms.
+ * can be late. The list from the start of the check then does not fit the number of its terms. A method may have its
+ * own bound, without a check. If that includes all nodes, none is absent from the solution.
  */
 static p2pi_absences *
 absences_of(p2pi_machine *self)
 {
     const size_t left_out = p2p_swarm_size(self->node.swarm) - p2pi_verdict_of(self).nodes;
+    p2pi_absences *current = p2pi_link_state_absences(self->link_state);
 
     if (self->end.reason == P2P_END_TOLERANCE && p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE &&
         p2pi_absences_lacking(&self->checked) == left_out)
         return &self->checked;
-    return p2pi_link_state_absences(self->link_state);
+    if (self->end.reason == P2P_END_TOLERANCE && left_out == 0 && p2pi_absences_lacking(current) > 0)
+        return &self->complete;
+    return current;
 }
 
 /* Returns 1 if a broken edge can have changed the result. Without gradients, nothing repairs an average. */

@@ -297,11 +297,15 @@ close_in_engine(p2pi_machine *self)
 static p2p_status
 advance_check(p2pi_machine *self)
 {
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+
+    if (p2pi_absences_lacking(absences) == 0)
+        p2pi_absences_copy(&self->complete, absences);
     if (self->optimality == NULL)
         return P2P_OK;
     p2pi_optimality_defer(self->optimality, p2pi_engine_conclusion(self->engine).defers_checks);
     if (p2pi_optimality_awaits_point(self->optimality))
-        p2pi_absences_copy(&self->checked, p2pi_link_state_absences(self->link_state));
+        p2pi_absences_copy(&self->checked, absences);
     return p2pi_optimality_hop(self->optimality, self->run.hops, p2pi_engine_iterate(self->engine),
                                p2pi_engine_counts(self->engine).bits);
 }
