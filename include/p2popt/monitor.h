@@ -31,7 +31,7 @@ typedef struct {
     double bits, bytes, nominal, vectors;
     /* With config.quality: the accuracy at x, and the value and the accuracy on the held-out rows. */
     double accuracy, validation_value, validation_accuracy;
-    /** That of the last report. When all nodes have ended, no_better refers to the objective, if there is one. */
+    /** That of the last report. When all nodes have ended: that of the result, with no_better by the objective. */
     p2p_verdict verdict;
 } p2p_round_figures;
 
@@ -62,15 +62,21 @@ P2P_API void p2p_monitor_destroy(p2p_monitor **self);
  */
 P2P_API p2p_status p2p_monitor_report(p2p_monitor *self, const p2p_report *report);
 
-/** The last complete round, owned by self. Before the first one, `nodes` and `round` are 0. */
+/**
+ * The last complete round, owned by self. Before the first one, `nodes` and `round` are 0. When all nodes have ended,
+ * these are the figures of the result.
+ */
 P2P_API const p2p_round_figures *p2p_monitor_last(const p2p_monitor *self);
 
 /**
  * Get the result of the run.
  *
- * @param x   set to the mean of the final iterates, dim entries; may be NULL.
- * @param end set to the end of the node that has ended last without a failure, or P2P_END_NONE; may be NULL.
- * @return the number of nodes that have sent a final iterate. If it is 0, x is zero.
+ * After a fault, the nodes may end differently. Only one group of them then has the result. Nodes that reach at least
+ * half of the swarm come first, then those that have met the tolerance, and then those that have done all rounds.
+ *
+ * @param x   set to the mean of the final iterates of these nodes, dim entries; may be NULL.
+ * @param end set to their end, or P2P_END_NONE; may be NULL.
+ * @return the number of nodes that have the result. If it is 0, x is zero.
  */
 P2P_API size_t p2p_monitor_result(const p2p_monitor *self, double *x, p2p_end *end);
 

@@ -48,7 +48,17 @@ class SwarmRun:
         if self._error is not None:
             raise self._error
         check(status)
-        end = ffi.new("p2p_end *")
+        self._conclude()
+
+    def _conclude(self) -> None:
+        """After a fault in the last rounds, some nodes have no last report, or do not have the result."""
+        end, absence, absences = ffi.new("p2p_end *"), ffi.new("p2p_absence *"), []
+        for rank in range(len(self._swarm)):
+            check(lib.p2p_monitor_report(self._monitor, sized("p2p_report", rank=rank, end=lib.P2P_END_FAILED)))
+            lib.p2p_monitor_has_result(self._monitor, rank, absence)
+            if absence.reachable:
+                absences.append(ffi.new("p2p_absence *", absence[0]))
+        self.absences = ffi.new("p2p_absence[]", [copy[0] for copy in absences])
         lib.p2p_monitor_result(self._monitor, pointer("double", self.x), end)
         self.end, self.verdict = end_name(end[0]), verdict_of(lib.p2p_monitor_last(self._monitor).verdict)
         shares = ffi.new("p2p_site_share **")
@@ -70,7 +80,6 @@ class SwarmRun:
         check(lib.p2p_monitor_report(self._monitor, report))
         if report.end and not self.is_byzantine[report.rank]:
             self.parameters = text(report.parameters)
-            self.absences = ffi.new("p2p_absence[]", [report.absences[i] for i in range(report.absence_count)])
             self.unconfirmed = ffi.new("uint32_t[]", [report.unconfirmed[i] for i in range(report.unconfirmed_count)])
 
     def _add_row(self, _user: Any, figures: Any) -> None:

@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ROWS_MAX = 1024 };
-
 struct p2pi_iterates {
     size_t rows, dim;
     double squares; /* of the distances of the iterates from their rows */
@@ -14,9 +12,8 @@ struct p2pi_iterates {
 };
 
 p2pi_iterates *
-p2pi_iterates_new(size_t nodes, size_t dim)
+p2pi_iterates_new(size_t rows, size_t dim)
 {
-    const size_t rows = nodes < ROWS_MAX ? nodes : ROWS_MAX;
     p2pi_iterates *self = calloc(1, sizeof *self + rows * (dim + 1) * sizeof(double));
 
     if (self != NULL)
@@ -55,20 +52,28 @@ p2pi_iterates_add(p2pi_iterates *self, size_t rank, p2p_view x, int again)
     }
 }
 
+static int
+counts(const p2pi_iterates *self, const unsigned char *only, size_t i)
+{
+    return self->count[i] > 0 && (only == NULL || only[i]);
+}
+
 double
-p2pi_iterates_mean(const p2pi_iterates *self, double *mean)
+p2pi_iterates_mean(const p2pi_iterates *self, const unsigned char *only, double *mean)
 {
     const p2p_vec y = { mean, self->dim, P2P_F64 };
     double count = 0, squares = self->squares;
 
     p2p_vec_zero(y);
-    for (size_t i = 0; i < self->rows; count += self->count[i++])
-        if (self->count[i] > 0)
+    for (size_t i = 0; i < self->rows; i++)
+        if (counts(self, only, i)) {
             p2p_vec_axpy(y, self->count[i], p2p_view_of(row_at(self, i)));
+            count += self->count[i];
+        }
     if (count > 0)
         p2p_vec_scale(y, 1 / count);
     for (size_t i = 0; i < self->rows; i++)
-        if (self->count[i] > 0)
+        if (counts(self, only, i))
             squares += self->count[i] * pow(p2p_vec_distance(p2p_view_of(row_at(self, i)), p2p_view_of(y)), 2);
     return sqrt(squares);
 }

@@ -1,6 +1,6 @@
 /*
- * The mean of the iterates of many nodes, and their distance from it. Each of the first 1024 nodes has its own row, so
- * the results do not depend on the order of arrival. Further nodes share these rows, which bounds the memory.
+ * The mean of the iterates of many nodes, and their distance from it. If each node has its own row, the results do not
+ * depend on the order of arrival. Further nodes share the rows, which bounds the memory.
  */
 #ifndef P2PI_ITERATES_H
 #define P2PI_ITERATES_H
@@ -10,13 +10,16 @@
 typedef struct p2pi_iterates p2pi_iterates;
 
 /** Returns an empty set, or NULL if there is no memory. free() destroys it. */
-p2pi_iterates *p2pi_iterates_new(size_t nodes, size_t dim);
+p2pi_iterates *p2pi_iterates_new(size_t rows, size_t dim);
 void p2pi_iterates_clear(p2pi_iterates *self);
 
 /** Add the iterate of a node. If `again`, the node has one already, which is replaced unless its row is shared. */
 void p2pi_iterates_add(p2pi_iterates *self, size_t rank, p2p_view x, int again);
 
-/** Set mean, which has dim entries. Returns the Frobenius norm of the iterates minus their mean. */
-double p2pi_iterates_mean(const p2pi_iterates *self, double *mean);
+/**
+ * Set mean, which has dim entries. Returns the Frobenius norm of the iterates minus their mean.
+ * only: a flag for each row that counts, if no row is shared. NULL: all.
+ */
+double p2pi_iterates_mean(const p2pi_iterates *self, const unsigned char *only, double *mean);
 
 #endif

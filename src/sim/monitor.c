@@ -5,15 +5,19 @@
 #include "base/host.h"
 #include "base/sized.h"
 #include "sim/iterates.h"
+#include "sim/last_reports.h"
 #include "sim/share_table.h"
 #include "solve/objective_state.h"
 
 #include <p2popt/monitor.h>
+#include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/objective_details.h>
 
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+enum { ROUND_ROWS = 1024 /* of the iterates of an open round */ };
 
 typedef struct open_round {
     struct open_round *next;
@@ -28,12 +32,11 @@ struct p2p_monitor {
     p2p_monitor_config config;
     open_round *open, *spare;
     unsigned char *lost, *ended;
-    size_t going, finished; /* nodes that will report further rounds; that have sent their last report */
-    p2pi_iterates *final;
+    size_t going; /* nodes that will report further rounds */
+    p2pi_last_reports *final;
     p2pi_share_table *shares;
     double *mean;
-    p2p_end end;
-    p2p_verdict verdict; /* of the same report as `end` */
+    p2p_end early_end; /* of a node that has no iterate */
     p2p_round_figures last;
 };
 
@@ -104,7 +107,7 @@ p2p_monitor_new(p2p_monitor **out, const p2p_monitor_config *given)
         self->going -= config.ignored[rank] != 0;
     self->lost = calloc(config.nodes, 1);
     self->ended = calloc(config.nodes, 1);
-    self->final = p2pi_iterates_new(config.nodes, config.dim);
+    self->final = p2pi_last_reports_new(config.nodes, config.dim);
     self->mean = calloc(config.dim, sizeof(double));
     self->shares = p2pi_share_table_new(config.nodes, config.ignored);
     if (self->lost == NULL || self->ended == NULL || self->final == NULL || self->mean == NULL ||
@@ -127,7 +130,7 @@ p2p_monitor_destroy(p2p_monitor **self)
     free_rounds((*self)->spare);
     free((*self)->lost);
     free((*self)->ended);
-    free((*self)->final);
+    p2pi_last_reports_destroy(&(*self)->final);
     free((*self)->mean);
     p2pi_share_table_destroy(&(*self)->shares);
     free(*self);
@@ -148,7 +151,8 @@ take_round(p2p_monitor *self)
         if ((round = calloc(1, sizeof *round)) == NULL)
             return NULL;
         round->in = calloc(self->config.nodes, 1);
-        round->iterates = p2pi_iterates_new(self->config.nodes, self->config.dim);
+        round->iterates =
+            p2pi_iterates_new(self->config.nodes < ROUND_ROWS ? self->config.nodes : ROUND_ROWS, self->config.dim);
         if (round->in == NULL || round->iterates == NULL) {
             round->next = NULL;
             free_rounds(round);
@@ -192,23 +196,31 @@ evaluate(const p2p_monitor_config *config, p2p_round_figures *f)
     p2p_objective_validate(config->objective, f->x, &f->validation_value, &f->validation_accuracy);
 }
 
+/* Turn the sums over the reports into their means, and evaluate x. */
 static void
-measure(p2p_monitor *self, const open_round *round)
+complete(const p2p_monitor *self, p2p_round_figures *f)
 {
-    p2p_round_figures *f = &self->last;
-    double count = (double)round->count;
+    const double count = (double)f->nodes;
 
-    *f = round->sums;
-    f->round = round->round;
-    f->nodes = round->count;
     f->bits /= count;
     f->personal_value /= count;
     f->bytes /= count;
     f->nominal /= count;
     f->vectors /= count;
-    f->consensus_distance = p2pi_iterates_mean(round->iterates, self->mean);
     if (self->config.objective != NULL)
         evaluate(&self->config, f);
+}
+
+static void
+measure(p2p_monitor *self, const open_round *round)
+{
+    p2p_round_figures *f = &self->last;
+
+    *f = round->sums;
+    f->round = round->round;
+    f->nodes = round->count;
+    f->consensus_distance = p2pi_iterates_mean(round->iterates, NULL, self->mean);
+    complete(self, f);
     if (self->config.on_round != NULL)
         self->config.on_round(self->config.user, f);
 }
@@ -248,16 +260,8 @@ close_whole_rounds(p2p_monitor *self)
 }
 
 static void
-add_report(p2p_monitor *self, open_round *round, const p2p_report *report)
+add_figures(p2p_round_figures *sums, const p2p_report *report)
 {
-    p2p_round_figures *sums = &round->sums;
-
-    p2pi_iterates_add(round->iterates, report->rank, report->x, round->in[report->rank]);
-    if (round->in[report->rank])
-        return;
-    round->in[report->rank] = 1;
-    round->count++;
-    round->going += !self->lost[report->rank] && !self->ended[report->rank];
     sums->bits += (double)report->bits_sent;
     /* Multiples of 2^-16 add up exactly, so the order of the reports does not matter. */
     sums->nominal += rint(report->bits_nominal * 0x1p16) / 0x1p16;
@@ -269,6 +273,18 @@ add_report(p2p_monitor *self, open_round *round, const p2p_report *report)
     sums->verdict = report->verdict;
     sums->seconds = fmax(sums->seconds, report->seconds);
     sums->residual = fmax(sums->residual, report->residual); /* NaN counts as nothing */
+}
+
+static void
+add_report(p2p_monitor *self, open_round *round, const p2p_report *report)
+{
+    p2pi_iterates_add(round->iterates, report->rank, report->x, round->in[report->rank]);
+    if (round->in[report->rank])
+        return;
+    round->in[report->rank] = 1;
+    round->count++;
+    round->going += !self->lost[report->rank] && !self->ended[report->rank];
+    add_figures(&round->sums, report);
 }
 
 /* A node that will not report again: no round waits for it. */
@@ -283,47 +299,63 @@ leave(p2p_monitor *self, size_t rank, unsigned char *flags)
         round->going -= round->in[rank];
 }
 
-static void
+static p2p_status
 finish(p2p_monitor *self, const p2p_report *report)
 {
     if (self->lost[report->rank] || self->ended[report->rank])
-        return;
-    p2pi_iterates_add(self->final, report->rank, report->x, 0);
+        return P2P_OK;
     leave(self, report->rank, self->ended);
-    self->finished++;
-    self->end = report->end;
-    self->verdict = report->verdict;
+    return p2pi_last_reports_take(self->final, report);
 }
 
+/* After a fault, the last round may be that of other nodes than those of the result. */
 static void
-take_verdict(p2p_monitor *self)
+conclude(p2p_monitor *self, const p2p_report *speaker)
 {
-    p2p_round_figures *f = &self->last;
+    p2p_round_figures f = unmeasured(self);
 
-    f->verdict = self->verdict;
-    if (self->config.objective != NULL && self->end == P2P_END_ROUNDS)
-        f->verdict.no_better = p2pi_objective_is_like_start(self->config.objective, f->value, f->gap);
+    for (size_t rank = 0; rank < self->config.nodes; rank++) {
+        const p2p_report *report = p2pi_last_reports_member(self->final, rank);
+
+        if (report == NULL)
+            continue;
+        add_figures(&f, report);
+        f.nodes++;
+        f.round = report->round > f.round ? report->round : f.round;
+    }
+    if (f.nodes < self->config.nodes || f.nodes != self->last.nodes || f.round != self->last.round) {
+        f.consensus_distance = p2pi_last_reports_mean(self->final, self->mean);
+        complete(self, &f);
+        self->last = f;
+    }
+    self->last.verdict = speaker->verdict;
+    if (self->config.objective != NULL && speaker->end == P2P_END_ROUNDS)
+        self->last.verdict.no_better =
+            p2pi_objective_is_like_start(self->config.objective, self->last.value, self->last.gap);
 }
 
-static void
+static p2p_status
 take_report(p2p_monitor *self, const p2p_report *report)
 {
+    const size_t going = self->going;
     open_round *round;
+    p2p_status st = P2P_OK;
 
     if (report->end == P2P_END_FAILED)
         leave(self, report->rank, self->lost);
     else if (report->x.data == NULL) { /* stopped before the first round */
         leave(self, report->rank, self->ended);
-        self->end = report->end;
+        self->early_end = report->end;
     } else {
         if ((round = find_round(self, report->round)) != NULL)
             add_report(self, round, report);
         if (report->end != P2P_END_NONE)
-            finish(self, report);
+            st = finish(self, report);
     }
     close_whole_rounds(self);
-    if (self->going == 0 && self->finished > 0)
-        take_verdict(self);
+    if (going > 0 && self->going == 0 && p2pi_last_reports_speaker(self->final) != NULL)
+        conclude(self, p2pi_last_reports_speaker(self->final));
+    return st;
 }
 
 p2p_status
@@ -344,8 +376,8 @@ p2p_monitor_report(p2p_monitor *self, const p2p_report *given)
     if (report.end != P2P_END_FAILED && report.x.data != NULL && report.x.dim != config->dim)
         return p2p_fail(P2P_EINVAL, "monitor: node %zu reports %zu entries: expected %zu", report.rank, report.x.dim,
                         config->dim);
-    if (config->ignored == NULL || !config->ignored[report.rank])
-        take_report(self, &report);
+    if ((config->ignored == NULL || !config->ignored[report.rank]) && (st = take_report(self, &report)) != P2P_OK)
+        return st;
     return p2pi_share_table_take(self->shares, &report);
 }
 
@@ -364,9 +396,18 @@ p2p_monitor_last(const p2p_monitor *self)
 size_t
 p2p_monitor_result(const p2p_monitor *self, double *x, p2p_end *end)
 {
+    const p2p_report *speaker = p2pi_last_reports_speaker(self->final);
+
     if (x != NULL)
-        p2pi_iterates_mean(self->final, x);
+        p2pi_last_reports_mean(self->final, x);
     if (end != NULL)
-        *end = self->end;
-    return self->finished;
+        *end = speaker != NULL ? speaker->end : self->early_end;
+    return p2pi_last_reports_count(self->final);
+}
+
+int
+p2p_monitor_has_result(const p2p_monitor *self, size_t rank, p2p_absence *absence)
+{
+    *absence = rank < self->config.nodes ? p2pi_last_reports_absence(self->final, rank) : (p2p_absence){ 0 };
+    return p2pi_last_reports_member(self->final, rank) != NULL;
 }

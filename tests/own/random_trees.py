@@ -24,6 +24,7 @@ GRAPHS = ["ring", "path", "star", "complete", "exponential", "erdos-renyi", "geo
 LATENCY, FRAME = 0.02, 30  # a round takes at least these seconds and bytes
 LINKS = f"sim:latency={LATENCY},bandwidth=1mbit"
 ROUNDS = 20000
+LATE_OUTAGES = [3179, 3389, 3682]  # some nodes miss the end, but the others have the optimum of all
 
 
 class Problem:
@@ -107,8 +108,6 @@ def judge(problem, summary, x):
     """Returns the outcome, which begins with "!" for a defect, and its figures."""
     if x is None and summary.get("end") == "stopped" and problem.faults >= problem.nodes:
         return "without a node", "all nodes were down at once"
-    if x is None and problem.faults and "no neighbour is left" in summary.get("error", ""):
-        return "cut off", "a node was out of reach when the others ended"
     if x is None:
         return "! failed", summary.get("error")
     gap, verdict = problem.gap(x.ravel()), summary["verdict"]
@@ -132,13 +131,21 @@ def losses(problem, seed, ours, rival):
     return [name for name, key in measures.items() if not ours.get("reached") or ours[key] > theirs[key]]
 
 
-def main(first="1", count="16", rival=None):
-    outcomes, first, count = collections.Counter(), int(first), int(count)
+def has_all_sites():
+    with open("out/model.json") as model:
+        return '"contributed": false' not in json.dumps(json.load(model))
+
+
+def main(first=None, count="16", rival=None):
+    seeds = [*range(1, 17), *LATE_OUTAGES] if first is None else range(int(first), int(first) + int(count))
+    outcomes, count = collections.Counter(), len(seeds)
     print(f"1..{count}")
-    for number, seed in enumerate(range(first, first + count), 1):
+    for number, seed in enumerate(seeds, 1):
         problem = Problem(np.random.default_rng(seed))
         summary, x = problem.solve("tree-lbfgs", seed)
         outcome, figures = judge(problem, summary, x)
+        if seed in LATE_OUTAGES and not (outcome == "converged" and has_all_sites()):
+            outcome = f"! {outcome} without all sites"
         lost = losses(problem, seed, summary, rival) if rival else []
         outcomes.update([outcome, *(f"loses in {name}" for name in lost)])
         figures += f"; loses to {rival} in {' and '.join(lost)}" if lost else ""

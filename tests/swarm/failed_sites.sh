@@ -56,6 +56,28 @@ simulated() {
 check "p2popt run names the sites, and exits with 1" simulated 1
 check "p2popt run has --allow-missing" simulated 0 --allow-missing
 
+# cut_leaf FIRST LAST OPTION...: leaf 3 is cut off at each millisecond FIRST, FIRST + 10, ... LAST. In one of these runs,
+# the other nodes finish before they miss it.
+cut_leaf() {
+    times=$(seq $1 10 $2) missed=0
+    shift 2
+    for time in $times; do
+        "$P2POPT" run --nodes 4 --topology star --problem quadratic:dim=3 --round-timeout 0.1 --return-timeout 2 --quiet \
+            --transport sim:latency=10ms,cut=${time}ms --output cut --force "$@" >cut.out 2>cut.err
+        status=$?
+        grep -q '^failed sites' cut.out || { is $status 0 status && continue; } || return 1
+        is $status 1 status && tail -n 1 cut.out | grep -x 'failed sites: node 3 (from round [0-9]*)' &&
+            ! grep 'not converged' cut.out && said cut.out 'f - f* = ' || return 1
+        grep -q '^1 of 4 nodes have missed the end' cut.out || continue
+        missed=$((missed + 1))
+        is "$(json sites <cut/model.json | json contributed | xargs)" "true true true true" contributed || return 1
+    done
+    [ $missed -gt 0 ]
+}
+check "a leaf misses the end of tree-lbfgs, and only it has failed" cut_leaf 255 305 --method tree-lbfgs --tolerance 1e-9
+check "a leaf misses the last check of cold" cut_leaf 355 405 --method cold --tolerance 1e-9
+check "a leaf misses the last round of cold" cut_leaf 2015 2065 --method cold --tolerance 0 --rounds 200
+
 "$P2POPT" init --nodes 4 --method robust-gossip --aggregator trimmed-mean:f=1 --output robust --topology complete \
     --problem logistic:lambda=0.1 --data sample:heart --rounds 100000000 --round-timeout 2 >hints || exit 99
 cp -f robust/* swarm/ && sed -i "s|tcp://127.0.0.1:|ipc://$work/robust-|" swarm/swarm.yaml

@@ -10,8 +10,9 @@ failed_sites_open(failed_sites *out, size_t nodes)
 {
     *out = (failed_sites){ .of = calloc(nodes + 1, sizeof *out->of),
                            .noticed = calloc(nodes + 1, 1),
+                           .unfinished = calloc(nodes + 1, 1),
                            .killed = SIZE_MAX };
-    if (out->of == NULL || out->noticed == NULL) {
+    if (out->of == NULL || out->noticed == NULL || out->unfinished == NULL) {
         failed_sites_clear(out);
         return p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", nodes);
     }
@@ -24,6 +25,7 @@ failed_sites_clear(failed_sites *self)
 {
     free(self->of);
     free(self->noticed);
+    free(self->unfinished);
     *self = (failed_sites){ 0 };
 }
 
@@ -70,6 +72,30 @@ failed_sites_see(failed_sites *self, size_t rank, uint32_t round)
 {
     if (rank == self->killed && round >= self->killed_from && round < self->killed_until)
         self->killed_until = round;
+}
+
+void
+failed_sites_set(failed_sites *self, size_t rank, p2p_absence absence)
+{
+    self->of[rank] = absence;
+}
+
+void
+failed_sites_add_unfinished(failed_sites *self, size_t rank, uint32_t last_round)
+{
+    self->unfinished[rank] = 1;
+    self->last_round = last_round;
+}
+
+/* The entry of a node in the list of failed sites. reachable is 0 if it has none. */
+static p2p_absence
+entry_of(const failed_sites *self, size_t rank)
+{
+    const p2p_absence *known = failed_sites_at(self, rank);
+
+    if (!self->unfinished[rank])
+        return self->of[rank];
+    return (p2p_absence){ (uint32_t)rank, known != NULL ? known->from : self->last_round, P2P_STILL_ABSENT, 1, 0 };
 }
 
 void
@@ -137,15 +163,15 @@ failed_sites_print(const failed_sites *self, const p2p_swarm *swarm, FILE *out)
 
     print_unconfirmed(self, swarm, out);
     for (size_t rank = 0; rank < self->nodes; rank++) {
-        const p2p_absence *a = failed_sites_at(self, rank);
+        const p2p_absence a = entry_of(self, rank);
 
-        if (a == NULL)
+        if (a.reachable == 0)
             continue;
         print_site(count++ == 0 ? "failed sites:" : ",", swarm, rank, out);
-        if (a->until == P2P_STILL_ABSENT)
-            fprintf(out, " (from round %u)", (unsigned)a->from);
+        if (a.until == P2P_STILL_ABSENT)
+            fprintf(out, " (from round %u)", (unsigned)a.from);
         else
-            fprintf(out, " (rounds %u to %u)", (unsigned)a->from, (unsigned)a->until);
+            fprintf(out, " (rounds %u to %u)", (unsigned)a.from, (unsigned)a.until);
     }
     if (count > 0)
         fputc('\n', out);
@@ -155,13 +181,13 @@ json_t *
 failed_sites_json(const failed_sites *self)
 {
     json_t *list = json_array();
-    const p2p_absence *a;
+    p2p_absence a;
 
     for (size_t rank = 0; self != NULL && rank < self->nodes; rank++)
-        if ((a = failed_sites_at(self, rank)) != NULL)
-            json_array_append_new(
-                list, json_pack("{s:I, s:I, s:o}", "rank", (json_int_t)rank, "from_round", (json_int_t)a->from,
-                                "until_round", a->until == P2P_STILL_ABSENT ? json_null() : json_integer(a->until)));
+        if ((a = entry_of(self, rank)).reachable > 0)
+            json_array_append_new(list, json_pack("{s:I, s:I, s:o}", "rank", (json_int_t)rank, "from_round",
+                                                  (json_int_t)a.from, "until_round",
+                                                  a.until == P2P_STILL_ABSENT ? json_null() : json_integer(a.until)));
     return list;
 }
 
@@ -183,7 +209,7 @@ failed_sites_status(const failed_sites *self, const p2p_swarm *swarm, int allow_
     size_t absent = 0, rejected = 0;
 
     for (size_t rank = 0; rank < self->nodes; rank++) {
-        absent += failed_sites_at(self, rank) != NULL;
+        absent += entry_of(self, rank).reachable > 0;
         rejected += self->of[rank].rejected;
     }
     return missed || (!allow_missing && (absent > rejected || absent > p2p_swarm_tolerated(swarm))) ? EXIT_RUN

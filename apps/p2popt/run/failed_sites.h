@@ -12,10 +12,12 @@
 
 typedef struct {
     size_t nodes;
-    p2p_absence *of;        /* by rank; reachable is 0 if the node was never absent */
-    int majority;           /* the absences were reported by nodes that reached at least half of the swarm */
-    unsigned char *noticed; /* by rank; 1: an unconfirmed notice has named the node */
-    size_t killed;          /* rank of a node whose failure needs no majority, because of --kill; SIZE_MAX: none */
+    p2p_absence *of;           /* by rank; reachable is 0 if the node was never absent */
+    int majority;              /* the absences were reported by nodes that reached at least half of the swarm */
+    unsigned char *noticed;    /* by rank; 1: an unconfirmed notice has named the node */
+    unsigned char *unfinished; /* by rank; 1: the node has missed the end, but the result includes its data */
+    uint32_t last_round;       /* of that result */
+    size_t killed;             /* rank of a node whose failure needs no majority, because of --kill; SIZE_MAX: none */
     uint32_t killed_from, killed_until; /* the rounds that this node has not reported; the second is excluded */
 } failed_sites;
 
@@ -35,6 +37,11 @@ void failed_sites_add(failed_sites *self, p2p_absence absence);
 void failed_sites_merge(failed_sites *self, p2p_absence absence);
 /** Note that a node has reported a round. A killed node can be back before the news of its failure has spread. */
 void failed_sites_see(failed_sites *self, size_t rank, uint32_t round);
+
+/** Replace what is known of a node. */
+void failed_sites_set(failed_sites *self, size_t rank, p2p_absence absence);
+/** A node has missed only the end. It counts as failed, but is not absent from the model. */
+void failed_sites_add_unfinished(failed_sites *self, size_t rank, uint32_t last_round);
 
 /** A report names this node as unconfirmed. */
 void failed_sites_notice(failed_sites *self, size_t rank);

@@ -103,10 +103,12 @@ on_lost(void *user, size_t rank, const char *why)
     like = failure_reasons_take(run->reasons, rank, why);
     snprintf(line, sizeof line, "same reason as node %zu", like);
     print_line("failed: ", rank, like == rank ? why : line);
-    failed_sites_add(&run->lost,
-                     (p2p_absence){ (uint32_t)rank, p2p_monitor_last(run->monitor)->round, P2P_STILL_ABSENT, 1, 0 });
-    p2p_objective_exclude(run->objective, rank);
-    known_optimum_renew(run->request.optimum, run->objective);
+    if (!run_has_finished_with(run, rank)) {
+        failed_sites_add(&run->lost, (p2p_absence){ (uint32_t)rank, p2p_monitor_last(run->monitor)->round,
+                                                    P2P_STILL_ABSENT, 1, 0 });
+        p2p_objective_exclude(run->objective, rank);
+        known_optimum_renew(run->request.optimum, run->objective);
+    }
     p2p_monitor_report(run->monitor,
                        &(p2p_report){ .size = sizeof(p2p_report), .rank = rank, .end = P2P_END_FAILED });
 }

@@ -10,6 +10,7 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 /* A result that cannot be written fails the run, but everything else is still written and printed. */
@@ -94,6 +95,16 @@ count_absent(const local_run *run)
     return count;
 }
 
+static size_t
+count_unfinished(const local_run *run)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < run->nodes; rank++)
+        count += run->failed.unfinished[rank];
+    return count;
+}
+
 static site_shares
 shares_of(const local_run *run)
 {
@@ -128,6 +139,7 @@ outcome_of(const local_run *run, double seconds)
                             .nodes = run->nodes,
                             .dim = p2p_objective_dim(run->objective),
                             .lost = count_absent(run),
+                            .unfinished = count_unfinished(run),
                             .failed = &run->failed,
                             .weights = &run->weights,
                             .shares = shares_of(run),
@@ -142,6 +154,49 @@ outcome_of(const local_run *run, double seconds)
 
     p2p_monitor_result(run->monitor, NULL, &outcome.end);
     return outcome;
+}
+
+static int
+has_finished(const local_run *run)
+{
+    p2p_end end;
+
+    return p2p_monitor_result(run->monitor, NULL, &end) > 0 && (end == P2P_END_TOLERANCE || end == P2P_END_ROUNDS);
+}
+
+int
+run_has_finished_with(const local_run *run, size_t rank)
+{
+    p2p_absence absence;
+
+    p2p_monitor_has_result(run->monitor, rank, &absence);
+    return has_finished(run) && absence.until != P2P_STILL_ABSENT;
+}
+
+/* To a node that has missed the end, the nodes that have ended seem absent. So the nodes of the result decide. */
+static void
+take_view_of_result(local_run *run, p2p_end end)
+{
+    if (end == P2P_END_TOLERANCE) /* no broken link can have changed a checked result */
+        memset(run->failed.noticed, 0, run->nodes);
+    for (size_t rank = 0; rank < run->nodes; rank++) {
+        p2p_absence absence;
+
+        p2p_monitor_has_result(run->monitor, rank, &absence);
+        if (!run->is_byzantine[rank] && is_absent(run, rank) != (absence.until == P2P_STILL_ABSENT))
+            failed_sites_set(&run->failed, rank, absence);
+    }
+}
+
+static void
+add_unfinished_nodes(local_run *run)
+{
+    p2p_absence absence;
+
+    for (size_t rank = 0; rank < run->nodes; rank++)
+        if (!run->is_byzantine[rank] && !is_absent(run, rank) &&
+            !p2p_monitor_has_result(run->monitor, rank, &absence))
+            failed_sites_add_unfinished(&run->failed, rank, p2p_monitor_last(run->monitor)->round);
 }
 
 /* The other nodes know the round of a failure better than the monitor. */
@@ -293,13 +348,14 @@ keep_failed_curve(local_run *run)
         perror(path);
 }
 
-/* The library fails if one node was cut off. As with processes, the result of the other nodes counts if it names that node. */
+/* The library fails if one node was cut off. As with processes, the result of the other nodes counts. */
 static p2p_status
 excuse_absent_nodes(const local_run *run, p2p_status st)
 {
     const size_t finished = p2p_monitor_result(run->monitor, NULL, NULL), absent = count_absent(run);
+    const int is_stopped_majority = absent > 0 && finished > absent && finished + absent == run->nodes;
 
-    if (st != P2P_ETIMEDOUT || absent == 0 || finished <= absent || finished + absent != run->nodes)
+    if (st != P2P_ETIMEDOUT || !(has_finished(run) || is_stopped_majority))
         return st;
     fprintf(stderr, "p2popt run: warning: %s\n", with_options(p2p_last_error()).s);
     return P2P_OK;
@@ -313,9 +369,13 @@ run_conclude(local_run *run, p2p_status status, double seconds)
     const int solved = p2p_monitor_result(run->monitor, NULL, &end) > 0 && st == P2P_OK;
     double *x = calloc(p2p_objective_dim(run->objective), sizeof *x);
 
+    if (p2p_monitor_result(run->monitor, NULL, NULL) > 0)
+        take_view_of_result(run, end);
     add_lost_processes(run);
     if (solved)
         exclude_absent_nodes(run);
+    if (has_finished(run))
+        add_unfinished_nodes(run);
     if (st == P2P_OK && !solved && run_has_processes(&run->request) && end != P2P_END_STOPPED)
         st = p2p_fail(P2P_EREFUSED, "no node has finished the run%s", run->first_loss);
     run->end = P2P_END_FAILED;

@@ -207,7 +207,7 @@ run_print_json(const run_outcome *o)
     json_object_set_new(object, "parameters", json_string(o->parameters));
     json_object_set_new(object, "nodes", json_integer((json_int_t)o->nodes));
     json_object_set_new(object, "weights", site_weights_json(o->weights));
-    json_object_set_new(object, "nodes_lost", json_integer((json_int_t)o->lost));
+    json_object_set_new(object, "nodes_lost", json_integer((json_int_t)o->lost + (json_int_t)o->unfinished));
     json_object_set_new(object, "failed_sites", failed_sites_json(o->failed));
     json_object_set_new(object, "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
     site_shares_add_json(&o->shares, object);
@@ -364,6 +364,9 @@ run_print_summary(const run_outcome *o)
     site_waits_print_cause(o->waits, o->swarm);
     if (o->lost > 0)
         printf("%zu of %zu nodes have failed; f and f* cover the remaining nodes\n", o->lost, o->nodes);
+    if (o->unfinished > 0)
+        printf("%zu of %zu nodes have missed the end of the run; the result includes their data\n", o->unfinished,
+               o->nodes);
     site_shares_print(&o->shares, stdout);
     if (o->output != NULL)
         terminal_line(stdout, "results in %s: model.json, run.jsonl, solution.npy", o->output);

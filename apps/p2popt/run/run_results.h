@@ -21,10 +21,11 @@ typedef struct {
     const p2p_swarm *swarm;
     const char *transport, *parameters; /* parameters: the method's, as in force; "" if unknown */
     const char *output;                 /* NULL: none */
-    size_t nodes, dim, lost;
-    double optimum, seconds;                      /* NaN: unknown; wall clock */
-    double at_origin;                             /* f(0), which shows the size of f; NaN: unknown */
-    double accuracy;                              /* of the solution, over all samples; NaN: no classes */
+    size_t nodes, dim;
+    size_t lost, unfinished; /* failed nodes whose data the result lacks; whose data it includes */
+    double optimum, seconds; /* NaN: unknown; wall clock */
+    double at_origin;        /* f(0), which shows the size of f; NaN: unknown */
+    double accuracy;         /* of the solution, over all samples; NaN: no classes */
     double validation_value, validation_accuracy; /* over samples held out; NaN: none */
     run_fit fit;
     p2p_gap_kind measure;     /* what last.gap is */

@@ -3,6 +3,7 @@
 #define P2POPT_NODE_DETAILS_H
 
 #include <p2popt/health.h>
+#include <p2popt/monitor.h>
 #include <p2popt/node.h>
 
 #ifdef __cplusplus
@@ -45,6 +46,13 @@ P2P_API const char *p2p_problem_notice(const p2p_problem *self);
 P2P_API int p2p_problem_is_matrix(const p2p_problem *self);
 /** Returns the name that the header of such a matrix gives to entry k of x, or NULL. */
 P2P_API const char *p2p_problem_entry_name(const p2p_problem *self, size_t k);
+
+/**
+ * Returns 1 if the node is one of those of p2p_monitor_result.
+ *
+ * @param absence set to the absence of the node as those nodes have reported it. `reachable` is 0 if there is none.
+ */
+P2P_API int p2p_monitor_has_result(const p2p_monitor *self, size_t rank, p2p_absence *absence);
 
 #ifdef __cplusplus
 }

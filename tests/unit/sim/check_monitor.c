@@ -169,6 +169,59 @@ START_TEST(the_solution_is_the_mean_of_final_iterates)
 }
 END_TEST
 
+/* The last report of a node that lacks the nodes whose bits are set in `lacking`. */
+static void
+end_without(size_t rank, uint32_t round, double a, p2p_end end, unsigned lacking)
+{
+    const double x[DIM] = { a, 0 };
+    p2p_absence absences[NODES];
+    p2p_report r = {
+        .size = sizeof r, .rank = rank, .round = round, .x = { x, DIM, P2P_F64 }, .end = end, .absences = absences
+    };
+
+    r.verdict.outcome = end == P2P_END_TOLERANCE ? P2P_CONVERGED : P2P_NOT_CONVERGED;
+    for (uint32_t other = 0; other < NODES; other++)
+        if (lacking >> other & 1)
+            absences[r.absence_count++] = (p2p_absence){ other, round, P2P_STILL_ABSENT, 1, 0 };
+    ck_ok(p2p_monitor_report(m, &r));
+}
+
+/* Nodes 0 and 1 have x = 1 after round 5. Node 2 ends in another way, before or after them. */
+START_TEST(the_result_is_that_of_the_nodes_that_have_finished)
+{
+    static const struct {
+        p2p_end end, other_end;
+        unsigned lacking, other_lacking;
+    } cases[] = {
+        { P2P_END_TOLERANCE, P2P_END_STOPPED, 0, 1 },   /* it has missed the result */
+        { P2P_END_TOLERANCE, P2P_END_ROUNDS, 0, 0 },    /* it has missed the last check */
+        { P2P_END_TOLERANCE, P2P_END_TOLERANCE, 4, 3 }, /* it has solved its own problem */
+        { P2P_END_TOLERANCE, P2P_END_TOLERANCE, 0, 1 }, /* it has checked fewer nodes */
+        { P2P_END_ROUNDS, P2P_END_TOLERANCE, 4, 3 },    { P2P_END_ROUNDS, P2P_END_ROUNDS, 0, 3 },
+    };
+    const p2p_end end = cases[_i / 2].end;
+    const unsigned lacking = cases[_i / 2].lacking;
+    p2p_absence absence;
+    double mean[DIM];
+
+    for (size_t k = 0; k < NODES; k++) {
+        const size_t rank = _i % 2 ? k : NODES - 1 - k;
+
+        if (rank < 2)
+            end_without(rank, 5, 1, end, lacking);
+        else
+            end_without(rank, 6, 100, cases[_i / 2].other_end, cases[_i / 2].other_lacking);
+    }
+    ck_assert_uint_eq(p2p_monitor_result(m, mean, NULL), 2);
+    ck_assert_int_eq(end_of_run(), end);
+    ck_assert(mean[0] == 1 && p2p_monitor_last(m)->x[0] == 1 && p2p_monitor_last(m)->round == 5);
+    ck_assert_int_eq(p2p_monitor_last(m)->verdict.outcome == P2P_CONVERGED, end == P2P_END_TOLERANCE);
+    ck_assert(p2p_monitor_has_result(m, 0, &absence) && absence.reachable == 0);
+    ck_assert(!p2p_monitor_has_result(m, 2, &absence));
+    ck_assert_int_eq(absence.until == P2P_STILL_ABSENT, lacking != 0);
+}
+END_TEST
+
 START_TEST(a_second_report_of_a_round_is_not_counted_twice)
 {
     report(0, 1, 0, 0, P2P_END_NONE);
@@ -273,6 +326,7 @@ main(void)
     tcase_add_test(t, a_round_of_lost_nodes_alone_is_not_measured);
     tcase_add_test(t, a_failed_nodes_last_report_counts_for_nothing);
     tcase_add_test(t, the_solution_is_the_mean_of_final_iterates);
+    tcase_add_loop_test(t, the_result_is_that_of_the_nodes_that_have_finished, 0, 12);
     tcase_add_test(t, a_second_report_of_a_round_is_not_counted_twice);
     tcase_add_test(t, reports_of_strangers_are_refused);
     tcase_add_test(t, the_gap_needs_a_solution);

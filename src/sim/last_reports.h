@@ -1,0 +1,34 @@
+/*
+ * The last reports of the nodes, and the choice of those that form the result of the run.
+ *
+ * After a fault in the last rounds, some nodes finish and others do not. A divided swarm may even finish with two
+ * models. A mean over all of them would have no true verdict. So one node speaks for the run: it has reached at least
+ * half of the swarm, has the best end, and includes the most nodes, in this order. The result belongs to the nodes that
+ * have ended like the speaker.
+ */
+#ifndef P2PI_LAST_REPORTS_H
+#define P2PI_LAST_REPORTS_H
+
+#include <p2popt/node.h>
+
+typedef struct p2pi_last_reports p2pi_last_reports;
+
+/** Returns NULL without memory. */
+p2pi_last_reports *p2pi_last_reports_new(size_t nodes, size_t dim);
+void p2pi_last_reports_destroy(p2pi_last_reports **self);
+
+/** Keep the report of a node that has ended with an iterate. P2P_ENOMEM. */
+p2p_status p2pi_last_reports_take(p2pi_last_reports *self, const p2p_report *report);
+
+/** The report of the speaker, or NULL if there is none. Of the pointers of a kept report, only `absences` is valid. */
+const p2p_report *p2pi_last_reports_speaker(const p2pi_last_reports *self);
+/** The report of a node of the result, or NULL. */
+const p2p_report *p2pi_last_reports_member(const p2pi_last_reports *self, size_t rank);
+/** The number of nodes of the result. */
+size_t p2pi_last_reports_count(const p2pi_last_reports *self);
+/** As p2pi_iterates_mean, for the nodes of the result. */
+double p2pi_last_reports_mean(const p2pi_last_reports *self, double *mean);
+/** The absence of a node as the nodes of the result have reported it. `reachable` is 0 if there is none. */
+p2p_absence p2pi_last_reports_absence(const p2pi_last_reports *self, size_t rank);
+
+#endif
