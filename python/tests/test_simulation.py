@@ -85,14 +85,14 @@ def test_runs_repeat_with_means_pauses_and_nodes_that_leave():
     ],
 )
 def test_one_failure_ends_all_functions(other, error):
-    threads = threading.active_count()
+    threads = set(threading.enumerate())
     with pytest.raises(error):
         p2popt.simulate(3).run(lambda swarm, rank: other(swarm) if rank == 1 else descend(swarm, rank))
-    assert threading.active_count() == threads
+    assert set(threading.enumerate()) <= threads
 
 
 def test_no_thread_outlasts_a_run(monkeypatch):
-    run, threads = threading.Thread.run, threading.active_count()
+    run, threads = threading.Thread.run, set(threading.enumerate())
 
     def slow_end(thread):
         run(thread)
@@ -100,7 +100,7 @@ def test_no_thread_outlasts_a_run(monkeypatch):
 
     monkeypatch.setattr(threading.Thread, "run", slow_end)
     p2popt.simulate(2, rounds=1).run(descend)
-    assert threading.active_count() == threads
+    assert set(threading.enumerate()) <= threads
 
 
 @pytest.mark.parametrize("method", LOCAL)
