@@ -1,5 +1,6 @@
 """The estimators, against the rules and the results of scikit-learn."""
 
+import numpy as np
 import pytest
 from numpy.testing import assert_allclose
 
@@ -35,6 +36,18 @@ def test_the_coefficients_are_those_of_scikit_learn(name, options, classes, fit_
     theirs = getattr(linear_model, name)(**options | precise).fit(X - 3, y % classes)
     assert_allclose(ours.coef_, theirs.coef_, atol=1e-3)
     assert_allclose(ours.intercept_, theirs.intercept_, atol=1e-3)
+
+
+@pytest.mark.filterwarnings("error::sklearn.exceptions.ConvergenceWarning")
+@pytest.mark.parametrize("name", ["Lasso", "ElasticNet"])
+@pytest.mark.parametrize("empty_columns", [0, 1])  # a column of zeros leaves Lasso without a bound
+def test_a_1_norm_accepts_columns_in_any_units(name, empty_columns):
+    X, y = datasets.load_wine(return_X_y=True)
+    X = np.c_[X * np.geomspace(1e-2, 1e5, X.shape[1]), np.zeros((len(y), empty_columns))]
+    ours = getattr(p2popt.sklearn, name)(alpha=0.01, max_iter=30).fit(X, y)
+    theirs = getattr(linear_model, name)(alpha=0.01, tol=1e-13, max_iter=10**5).fit(X, y)
+    assert_allclose(ours.coef_, theirs.coef_, rtol=1e-7)
+    assert_allclose(ours.intercept_, theirs.intercept_, rtol=1e-7)
 
 
 def test_the_settings_reach_the_swarm():

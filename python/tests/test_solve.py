@@ -137,7 +137,7 @@ def test_the_optimum_is_that_of_the_tool_without_strong_convexity(tmp_path):
     np.save(tmp_path / "rows.npy", np.c_[y, wide])
     command = [os.environ["P2POPT"], "solve", "--nodes=4", "--problem=lasso:lambda=0.01,intercept=no", "--json"]
     tool = json.loads(subprocess.check_output(command + ["--data=npy:label=first:rows.npy"], cwd=tmp_path))
-    fit = p2popt.solve(wide, y, "lasso:lambda=0.01,intercept=no", nodes=4, rounds=50)
+    fit = p2popt.solve(wide, y, "lasso:lambda=0.01,intercept=no", nodes=4, rounds=2)
     assert fit.optimum == pytest.approx(tool["value"], rel=1e-12)
     assert fit.optimum == pytest.approx(0.469052108013, rel=1e-9) and fit.gap > 0
 

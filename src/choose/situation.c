@@ -212,6 +212,7 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
     self->flags |= self->every > 0 ? P2PI_IF_PACED : 0;
     self->flags |= isinf(swarm->values.patience_seconds) ? 0 : P2PI_IF_PATIENT;
     self->entry = differs(swarm, "dtype", "f64") ? sizeof(float) : sizeof(double);
+    self->flags |= self->entry == sizeof(double) ? P2PI_IF_DOUBLE : 0;
 }
 
 /* ---- the network */

@@ -228,10 +228,9 @@ choose_tolerant(decision *self)
 static int
 suits_newton(const decision *self)
 {
-    const unsigned needs = P2PI_IF_PLAIN | P2PI_IF_ROOT | P2PI_IF_WHOLE;
+    const unsigned needs = P2PI_IF_PLAIN | P2PI_IF_ROOT | P2PI_IF_WHOLE | P2PI_IF_DOUBLE;
 
-    return (self->situation.flags & needs) == needs && !has(self, P2PI_DEMANDS) &&
-           self->situation.entry == sizeof(double);
+    return (self->situation.flags & needs) == needs && !has(self, P2PI_DEMANDS);
 }
 
 /* A node receives a packed Hessian from each other node. */

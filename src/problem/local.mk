@@ -5,6 +5,7 @@ libcore_la_SOURCES += \
 	%D%/cox.c \
 	%D%/curvature.c \
 	%D%/domain.c %D%/domain.h \
+	%D%/entry_prox.c %D%/entry_prox.h \
 	%D%/evaluation.c %D%/evaluation.h \
 	%D%/gradient_check.c \
 	%D%/likelihood.c %D%/likelihood.h \

@@ -2,10 +2,11 @@
  * The proximal Newton method with damping. In each round, the nodes add up their values, gradients and Hessians at a
  * trial point y. If F = f + psi has fallen there, y becomes x. The next trial point is
  *
- *     y = argmin_z  g'(z - x) + (z - x)'(H + tau I)(z - x) / 2 + psi(z)
+ *     y = argmin_z  g'(z - x) + (z - x)'(H + tau D)(z - x) / 2 + psi(z)
  *
  * Each node solves this problem by FISTA with restarts, without messages. The damping tau falls if F has followed this
- * model, and rises if it has not.
+ * model, and rises if it has not. D is the diagonal of the mean smoothness matrix. All lengths and eigenvalues are in its
+ * metric, so the units of the columns do not matter. D is I if psi joins entries, as a ball does.
  *
  * Sources: Lee, Sun, Saunders, "Proximal Newton-type methods", SIAM J. Optim. 24(3), 2014, arXiv:1206.1623; the damping
  * is that of Levenberg and Marquardt.
@@ -13,6 +14,7 @@
 #include "base/dense/dense.h"
 #include "method/automatic.h"
 #include "method/matrices.h"
+#include "problem/entry_prox.h"
 
 #include <float.h>
 #include <string.h>
@@ -25,28 +27,99 @@ typedef struct {
     p2p_method_options options;
     p2p_collective *sum;
     size_t dim, packed;
-    p2p_vec message;  /* f, g, the upper triangle of H by rows, and a mark for each node */
+    p2p_vec message;  /* f, g, the upper triangle of H by rows, D, and a mark for each node */
     p2p_vec g, H, y;  /* g and H are of x */
     double value;     /* F(x) */
     double damping;   /* 0: there is no x yet */
     double predicted; /* F(x) - F(y) in the model */
     double length;    /* of the previous step */
-    p2p_vec matrix, work, z, next;
+    double *diagonal; /* the term of this node in D */
+    p2p_vec unit;     /* 1 / sqrt(D); valid within a round */
+    p2p_vec steps, matrix, work, z, next;
     p2p_conclusion conclusion;
 } proximal_newton;
 
+/* ---- the metric */
+
+/* The Hessian serves problems without a smoothness matrix. A program may have neither. */
+static p2p_status
+find_diagonal(proximal_newton *self, p2p_context *m)
+{
+    double *matrix = self->matrix.data;
+    p2p_status st = p2p_problem_hessian(m->problem, p2p_view_of(m->x), matrix);
+
+    if (st != P2P_OK || ((st = p2p_problem_smoothness_matrix(m->problem, matrix)) != P2P_OK && st != P2P_ENOTSUP))
+        return st;
+    if ((self->diagonal = p2p_alloc(m, self->dim * sizeof *self->diagonal)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < self->dim; i++)
+        self->diagonal[i] = fabs(matrix[i * self->dim + i]);
+    return P2P_OK;
+}
+
+static void
+find_units(proximal_newton *self, const p2p_context *m)
+{
+    const int is_separable = p2pi_entry_prox_is_separable(m->problem);
+    const double *D = (const double *)self->message.data + 1 + self->dim + self->packed;
+    double *unit = self->unit.data;
+
+    for (size_t i = 0; i < self->dim; i++)
+        unit[i] = is_separable && D[i] >= DBL_MIN ? 1 / sqrt(D[i]) : 1;
+}
+
+/* The length of a - b. b NULL: 0. */
+static double
+distance(const proximal_newton *self, const double *a, const double *b)
+{
+    const double *unit = self->unit.data;
+    double sum = 0;
+
+    for (size_t i = 0; i < self->dim; i++)
+        sum += pow((a[i] - (b != NULL ? b[i] : 0)) / unit[i], 2);
+    return sqrt(sum);
+}
+
+static double
+gradient_norm(const proximal_newton *self)
+{
+    const double *unit = self->unit.data, *g = self->g.data;
+    double sum = 0;
+
+    for (size_t i = 0; i < self->dim; i++)
+        sum += pow(g[i] * unit[i], 2);
+    return sqrt(sum);
+}
+
+/* out = argmin_z slope'(z - from) + curvature (z - from)'D(z - from) / 2 + psi(z). `slope` may be `out`. */
+static p2p_status
+proximal_step(proximal_newton *self, p2p_context *m, const double *from, const double *slope, double curvature,
+              p2p_vec out)
+{
+    const double *unit = self->unit.data;
+    double *steps = self->steps.data, *z = out.data;
+
+    for (size_t i = 0; i < self->dim; i++) {
+        steps[i] = unit[i] * unit[i] / curvature;
+        z[i] = from[i] - steps[i] * slope[i];
+    }
+    return p2pi_entry_prox(m->problem, steps, out);
+}
+
 /* ---- the model of f at x */
 
-/* out = g + (H + tau I)(z - x). */
+/* out = g + (H + tau D)(z - x). */
 static void
 model_gradient(const proximal_newton *self, const double *x, const double *z, double *out)
 {
-    const double *g = self->g.data, *row = self->H.data;
+    const double *g = self->g.data, *unit = self->unit.data, *row = self->H.data;
 
     for (size_t i = 0; i < self->dim; i++, row += self->dim) {
-        out[i] = g[i] + self->damping * (z[i] - x[i]);
+        double sum = g[i] + self->damping * (z[i] - x[i]) / (unit[i] * unit[i]);
+
         for (size_t j = 0; j < self->dim; j++)
-            out[i] += row[j] * (z[j] - x[j]);
+            sum += row[j] * (z[j] - x[j]);
+        out[i] = sum;
     }
 }
 
@@ -54,10 +127,13 @@ static p2p_status
 find_spectrum(proximal_newton *self, double *least, double *largest)
 {
     const size_t d = self->dim;
-    double *values = self->z.data;
+    const double *H = self->H.data, *unit = self->unit.data;
+    double *scaled = self->matrix.data, *values = self->z.data;
 
-    p2p_vec_copy(self->matrix, p2p_view_of(self->H));
-    if (!p2pi_dense_eigenvalues(d, self->matrix.data, values, self->work.data))
+    for (size_t i = 0; i < d; i++)
+        for (size_t j = 0; j < d; j++)
+            scaled[i * d + j] = H[i * d + j] * (unit[i] * unit[j]);
+    if (!p2pi_dense_eigenvalues(d, scaled, values, self->work.data))
         return p2p_fail(P2P_EDIVERGED, "the Hessian has no eigenvalues");
     *largest = fmax(values[d - 1], 0);
     *least = values[0] - 4 * (double)d * DBL_EPSILON * *largest;
@@ -69,11 +145,11 @@ static double
 extrapolate(proximal_newton *self, double *age)
 {
     double *y = self->y.data, *z = self->z.data, *next = self->next.data;
-    const double length = p2p_vec_distance(p2p_view_of(self->next), p2p_view_of(self->y));
+    const double *unit = self->unit.data, length = distance(self, next, y);
     double uphill = 0;
 
     for (size_t i = 0; i < self->dim; i++)
-        uphill += (z[i] - next[i]) * (next[i] - y[i]);
+        uphill += (z[i] - next[i]) * (next[i] - y[i]) / (unit[i] * unit[i]);
     *age = uphill > 0 ? 0 : *age + 1;
     for (size_t i = 0; i < self->dim; i++) {
         z[i] = next[i] + *age / (*age + 3) * (next[i] - y[i]);
@@ -93,9 +169,8 @@ find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
     p2p_vec_copy(self->z, p2p_view_of(m->x));
     for (int k = 0; k < limit && st == P2P_OK; k++) {
         model_gradient(self, m->x.data, self->z.data, self->next.data);
-        p2p_vec_combine(self->next, 1, p2p_view_of(self->z), -1 / smoothness, p2p_view_of(self->next));
-        st = p2p_problem_prox(m->problem, 1 / smoothness, self->next);
-        if (extrapolate(self, &age) <= DBL_EPSILON / 4 * p2p_vec_norm2(p2p_view_of(self->y)))
+        st = proximal_step(self, m, self->z.data, self->next.data, smoothness, self->next);
+        if (extrapolate(self, &age) <= DBL_EPSILON / 4 * distance(self, self->y.data, NULL))
             break;
     }
     return st;
@@ -133,6 +208,16 @@ is_at_rounding(const proximal_newton *self)
     return self->predicted <= invisible * fabs(self->value);
 }
 
+/* The steps show the end once the damping no longer shortens them. It is large after a failure has changed F. */
+static int
+has_converged(const proximal_newton *self, double length_before, double least, double largest)
+{
+    if (largest == 0)
+        return self->length == 0;
+    return self->damping <= fmax(least, invisible * largest) &&
+           (self->length == 0 || self->length > length_before / 2);
+}
+
 /* The bound of problem/bound.h. H is that of x, which is close enough to the solution once the steps are invisible. */
 static p2p_status
 find_bound(proximal_newton *self, p2p_context *m, double convexity)
@@ -140,11 +225,10 @@ find_bound(proximal_newton *self, p2p_context *m, double convexity)
     double fall = NAN;
     p2p_status st;
 
-    p2p_vec_combine(self->z, 1, p2p_view_of(m->x), -1 / convexity, p2p_view_of(self->g));
-    if ((st = p2p_problem_prox(m->problem, 1 / convexity, self->z)) != P2P_OK ||
+    if ((st = proximal_step(self, m, m->x.data, self->g.data, convexity, self->z)) != P2P_OK ||
         (st = linear_fall(m, p2p_view_of(self->g), self->z, &fall)) != P2P_OK)
         return st;
-    self->conclusion.bound = fabs(fall - convexity / 2 * pow(p2p_vec_norm2(p2p_view_of(self->z)), 2));
+    self->conclusion.bound = fabs(fall - convexity / 2 * pow(distance(self, self->z.data, NULL), 2));
     return P2P_OK;
 }
 
@@ -176,7 +260,8 @@ send(void *instance, p2p_context *m)
     for (size_t i = 0; i < self->dim; i++)
         for (size_t j = i; j < self->dim; j++)
             *upper++ = H[i * self->dim + j];
-    upper[m->setting->rank] = 1;
+    memcpy(upper, self->diagonal, self->dim * sizeof *upper);
+    upper[self->dim + m->setting->rank] = 1;
     return p2p_send(m, self->sum, p2p_view_of(self->message));
 }
 
@@ -215,14 +300,14 @@ judge_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
 static void
 adapt_damping(proximal_newton *self, double ratio, double largest)
 {
-    const double scale = fmax(fmax(largest, p2p_vec_norm2(p2p_view_of(self->g))), 1e-100);
+    const double scale = fmax(fmax(largest, gradient_norm(self)), 1e-100);
 
     if (self->damping == 0)
         self->damping = 1e-3 * scale;
     else if (ratio < 0.25)
         self->damping = fmax(10 * self->damping, 1e-8 * scale);
     else if (ratio > 0.75)
-        self->damping = fmax(self->damping / 10, DBL_EPSILON * scale);
+        self->damping = fmax(self->damping / 10, DBL_EPSILON * (largest > 0 ? largest : scale));
 }
 
 static size_t
@@ -230,7 +315,7 @@ count_marks(const proximal_newton *self)
 {
     size_t nodes = 0;
 
-    for (size_t i = 1 + self->dim + self->packed; i < self->message.dim; i++)
+    for (size_t i = 1 + 2 * self->dim + self->packed; i < self->message.dim; i++)
         nodes += p2p_vec_get(p2p_view_of(self->message), i) != 0;
     return nodes;
 }
@@ -244,18 +329,19 @@ receive(void *instance, p2p_context *m)
     p2p_status st;
 
     if ((st = p2p_receive(m, self->sum, self->message)) != P2P_OK ||
-        (st = judge_trial_point(self, m, &ratio)) != P2P_OK || (st = find_spectrum(self, &least, &largest)) != P2P_OK)
+        (st = judge_trial_point(self, m, &ratio)) != P2P_OK)
+        return st;
+    find_units(self, m);
+    if ((st = find_spectrum(self, &least, &largest)) != P2P_OK)
         return st;
     adapt_damping(self, ratio, largest);
     if ((st = find_trial_point(self, m, largest + self->damping)) != P2P_OK || (st = predict(self, m)) != P2P_OK)
         return st;
-    self->length = p2p_vec_distance(p2p_view_of(self->y), p2p_view_of(m->x));
+    self->length = distance(self, self->y.data, m->x.data);
     self->conclusion = (p2p_conclusion){ .bound = NAN, .value = self->value, .nodes = count_marks(self) };
-    if (ratio <= 0 || !is_at_rounding(self) || self->conclusion.nodes < m->setting->nodes)
+    if (ratio <= 0 || !is_at_rounding(self))
         return P2P_OK;
-    /* Flat directions give no bound. The steps then show the end, once the damping no longer shortens them. */
-    self->conclusion.converged =
-        self->length == 0 || (self->length > before / 2 && (least > 0 || self->damping <= invisible * largest));
+    self->conclusion.converged = has_converged(self, before, least, largest);
     return least > 0 ? find_bound(self, m, least) : P2P_OK;
 }
 
@@ -274,6 +360,8 @@ make_state(proximal_newton *self, p2p_context *m)
         (st = p2p_number(m, "damping", P2P_COMMON, &self->damping)) != P2P_OK ||
         (st = p2p_number(m, "predicted", P2P_COMMON, &self->predicted)) != P2P_OK ||
         (st = p2p_number(m, "length", P2P_COMMON, &self->length)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, d, &self->unit)) != P2P_OK ||
+        (st = p2p_vector(m, NULL, P2P_SCRATCH, d, &self->steps)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, d * d, &self->matrix)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, 3 * d, &self->work)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, d, &self->z)) != P2P_OK)
@@ -292,13 +380,13 @@ start(void *instance, p2p_context *m)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\": dtype f32: expected f64 for its Hessians", m->setting->method);
     self->dim = m->setting->dim;
     self->packed = self->dim * (self->dim + 1) / 2;
-    config.dim = 1 + self->dim + self->packed + m->setting->nodes;
+    config.dim = 1 + 2 * self->dim + self->packed + m->setting->nodes;
     if ((st = p2pi_check_matrix_size(m, DIM_MAX)) != P2P_OK || (st = p2pi_need_all_samples(m)) != P2P_OK ||
         (st = p2p_open(m, &self->sum, &config)) != P2P_OK ||
         (st = p2p_vector(m, NULL, P2P_SCRATCH, config.dim, &self->message)) != P2P_OK ||
         (st = make_state(self, m)) != P2P_OK)
         return st;
-    return p2p_problem_hessian(m->problem, p2p_view_of(m->x), self->matrix.data); /* a program may have none */
+    return find_diagonal(self, m);
 }
 
 /* ---- the tables */

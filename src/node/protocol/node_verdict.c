@@ -172,12 +172,13 @@ p2pi_machine_tests_gradient(const p2pi_machine *self)
 
 /* ---- the evidence */
 
+/* A flat problem has no bound. As in the checks, the criterion of the tolerance auto then ends the run. */
 static int
 meets_tolerance(const p2pi_machine *self, const p2p_conclusion *c)
 {
     const double tolerance = self->node.values->tolerance;
 
-    return c->converged && (isnan(tolerance) || (tolerance > 0 && c->bound <= tolerance));
+    return c->converged && (isnan(tolerance) || (tolerance > 0 && (isnan(c->bound) || c->bound <= tolerance)));
 }
 
 static int

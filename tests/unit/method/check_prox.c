@@ -5,6 +5,7 @@
 #include <p2popt.h>
 
 #include <math.h>
+#include <string.h>
 
 static void
 apply(const char *text, double step, size_t n, const double *in, double *out, p2p_dtype type)
@@ -151,6 +152,74 @@ START_TEST(approximate_methods_take_proximal_steps)
 }
 END_TEST
 
+/* ---- proximal-newton on f(x) = sum of (unit_k x_k - 1)^2 / 2, whose Hessian is diagonal */
+
+static const double units[] = { 1e3, 1, 1e-3 };
+
+static p2p_status
+value_in_units(void *user, p2p_view x, const size_t *idx, size_t count, double *value)
+{
+    (void)user, (void)idx, (void)count;
+    *value = 0;
+    for (size_t k = 0; k < x.dim; k++)
+        *value += pow(units[k] * p2p_vec_get(x, k) - 1, 2) / 2;
+    return P2P_OK;
+}
+
+static p2p_status
+gradient_in_units(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)user, (void)idx, (void)count;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(g, k, units[k] * (units[k] * p2p_vec_get(x, k) - 1));
+    return P2P_OK;
+}
+
+static p2p_status
+hvp_in_units(void *user, p2p_view x, p2p_view v, p2p_vec h)
+{
+    (void)user;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(h, k, units[k] * units[k] * p2p_vec_get(v, k));
+    return P2P_OK;
+}
+
+/* A simplex joins the entries, so they must not get different step sizes. */
+START_TEST(proximal_newton_keeps_to_sets_and_bounds)
+{
+    static const double upper[] = { INFINITY, 0.25, INFINITY };
+    static const struct {
+        const char *set;
+        const double *upper;
+        double optimum[3];
+    } rows[] = {
+        { "(box:lo=0.01,hi=500)", NULL, { 0.01, 1, 500 } },
+        { "l1:lambda=5e-4", upper, { 1e-3 - 5e-10, 0.25, 500 } },
+        { "simplex:total=2", NULL, { 1e-3 - 1e-9, 0.999001, 0.999999 } },
+    };
+    const p2p_layer layer = { "x", 3, 1, 0, 0 };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &layer,
+                                   .layer_count = 1,
+                                   .grad = gradient_in_units,
+                                   .value = value_in_units,
+                                   .hvp = hvp_in_units,
+                                   .set = rows[_i].set,
+                                   .upper = rows[_i].upper };
+    trial t;
+
+    trial_open(&t, "complete", 2, "quadratic:dim=3", P2P_F64, 1);
+    for (size_t i = 0; i < t.n; i++) {
+        p2p_problem_destroy(&t.problems[i]);
+        ck_ok(p2p_problem_callback(&t.problems[i], &table, NULL, P2P_F64));
+    }
+    memcpy(t.optimum, rows[_i].optimum, sizeof rows[_i].optimum);
+    ck_ok(trial_start(&t, "proximal-newton", "identity"));
+    trial_reach(&t, 1e-5, 20);
+    trial_close(&t);
+}
+END_TEST
+
 Suite *
 prox_suite(void)
 {
@@ -163,6 +232,7 @@ prox_suite(void)
     tcase_add_loop_test(tc, bad_regularisers_are_refused, 0, 6);
     tcase_add_loop_test(tc, composite_problems_are_solved, 0, 5);
     tcase_add_loop_test(tc, approximate_methods_take_proximal_steps, 0, 3);
+    tcase_add_loop_test(tc, proximal_newton_keeps_to_sets_and_bounds, 0, 3);
     suite_add_tcase(suite, tc);
     return suite;
 }

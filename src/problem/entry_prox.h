@@ -1,0 +1,12 @@
+/* The prox of a problem with a step size for each entry. It lets a solver remove the units of the columns. */
+#ifndef P2PI_ENTRY_PROX_H
+#define P2PI_ENTRY_PROX_H
+
+#include <p2popt/problem.h>
+
+/** Returns 1 if the regulariser and the set treat each entry separately. A callback `prox` may join entries. */
+int p2pi_entry_prox_is_separable(const p2p_problem *problem);
+/** As p2p_problem_prox, with steps[k] for entry k. The steps must be equal unless the prox is separable. */
+p2p_status p2pi_entry_prox(p2p_problem *problem, const double *steps, p2p_vec x);
+
+#endif
