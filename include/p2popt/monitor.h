@@ -31,7 +31,7 @@ typedef struct {
     double bits, bytes, nominal, vectors;
     /* With config.quality: the accuracy at x, and the value and the accuracy on the held-out rows. */
     double accuracy, validation_value, validation_accuracy;
-    /** That of the last report. When all nodes have ended: that of the result, with no_better by the objective. */
+    /** The verdict of the last report, and in the end of the result. The objective, if any, then sets no_better. */
     p2p_verdict verdict;
 } p2p_round_figures;
 

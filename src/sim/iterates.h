@@ -1,6 +1,6 @@
 /*
  * The mean of the iterates of many nodes, and their distance from it. If each node has its own row, the results do not
- * depend on the order of arrival. Further nodes share the rows, which bounds the memory.
+ * depend on the order of arrival. With fewer rows than nodes, nodes share rows, which bounds the memory.
  */
 #ifndef P2PI_ITERATES_H
 #define P2PI_ITERATES_H

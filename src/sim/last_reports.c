@@ -91,7 +91,7 @@ merit_of(const kept_report *node)
     return node->report.end == P2P_END_TOLERANCE ? 2 : node->report.end == P2P_END_ROUNDS;
 }
 
-/* Of nodes that were stopped, an earlier one does not know that the others went on without it. */
+/* If both nodes were stopped, the later round wins. The earlier report lacks the absences after its round. */
 static int
 is_worse(const p2pi_last_reports *self, const kept_report *a, const kept_report *b)
 {
@@ -172,7 +172,7 @@ p2pi_last_reports_mean(const p2pi_last_reports *self, double *mean)
     return p2pi_iterates_mean(self->iterates, self->is_member, mean);
 }
 
-/* A node of the result is not absent at the end. For any other node, one member that misses it is enough. */
+/* A node of the result is not absent at the end. Another node is absent if one member reports its absence. */
 p2p_absence
 p2pi_last_reports_absence(const p2pi_last_reports *self, size_t rank)
 {

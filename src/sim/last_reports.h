@@ -20,7 +20,7 @@ void p2pi_last_reports_destroy(p2pi_last_reports **self);
 /** Keep the report of a node that has ended with an iterate. P2P_ENOMEM. */
 p2p_status p2pi_last_reports_take(p2pi_last_reports *self, const p2p_report *report);
 
-/** The report of the speaker, or NULL if there is none. Of the pointers of a kept report, only `absences` is valid. */
+/** Returns the report of the speaker, or NULL. `absences` is the only valid pointer in a kept report. */
 const p2p_report *p2pi_last_reports_speaker(const p2pi_last_reports *self);
 /** The report of a node of the result, or NULL. */
 const p2p_report *p2pi_last_reports_member(const p2pi_last_reports *self, size_t rank);

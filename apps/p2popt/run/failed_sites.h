@@ -38,7 +38,7 @@ void failed_sites_merge(failed_sites *self, p2p_absence absence);
 /** Note that a node has reported a round. A killed node can be back before the news of its failure has spread. */
 void failed_sites_see(failed_sites *self, size_t rank, uint32_t round);
 
-/** Replace what is known of a node. */
+/** Replace the absence of a node. */
 void failed_sites_set(failed_sites *self, size_t rank, p2p_absence absence);
 /** A node has missed only the end. It counts as failed, but is not absent from the model. */
 void failed_sites_add_unfinished(failed_sites *self, size_t rank, uint32_t last_round);

@@ -22,7 +22,7 @@ typedef struct {
     const char *transport, *parameters; /* parameters: the method's, as in force; "" if unknown */
     const char *output;                 /* NULL: none */
     size_t nodes, dim;
-    size_t lost, unfinished; /* failed nodes whose data the result lacks; whose data it includes */
+    size_t lost, unfinished; /* failed nodes: the result includes only the data of the unfinished ones */
     double optimum, seconds; /* NaN: unknown; wall clock */
     double at_origin;        /* f(0), which shows the size of f; NaN: unknown */
     double accuracy;         /* of the solution, over all samples; NaN: no classes */

@@ -48,9 +48,9 @@ P2P_API int p2p_problem_is_matrix(const p2p_problem *self);
 P2P_API const char *p2p_problem_entry_name(const p2p_problem *self, size_t k);
 
 /**
- * Returns 1 if the node is one of those of p2p_monitor_result.
+ * Returns 1 if p2p_monitor_result includes the final iterate of the node.
  *
- * @param absence set to the absence of the node as those nodes have reported it. `reachable` is 0 if there is none.
+ * @param absence set to the absence of the node in the reports of the result. `reachable` is 0 if there is none.
  */
 P2P_API int p2p_monitor_has_result(const p2p_monitor *self, size_t rank, p2p_absence *absence);
 

@@ -208,7 +208,7 @@ is_at_rounding(const proximal_newton *self)
     return self->predicted <= invisible * fabs(self->value);
 }
 
-/* The steps show the end once the damping no longer shortens them. It is large after a failure has changed F. */
+/* A short step shows convergence only if the damping is small. The damping grows after a failure has changed F. */
 static int
 has_converged(const proximal_newton *self, double length_before, double least, double largest)
 {

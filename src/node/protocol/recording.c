@@ -33,7 +33,7 @@ p2pi_recording_point(const p2pi_machine *self)
 /*
  * A node that fails or returns after the last check changes neither the solution nor its bound. But a link-state update
  * can be late. The list from the start of the check then does not fit the number of its terms. A method may have its
- * own bound, without a check. If that includes all nodes, none is absent from the solution.
+ * own bound, without a check. If this bound includes all nodes, no node is absent from the solution.
  */
 static p2pi_absences *
 absences_of(p2pi_machine *self)
