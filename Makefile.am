@@ -107,6 +107,7 @@ include src/privacy/local.mk
 include src/node/local.mk
 include src/search/local.mk
 include src/sim/local.mk
+include src/channel/local.mk
 include src/averager/local.mk
 include apps/p2popt/common/local.mk
 include apps/p2popt/local.mk

@@ -1,4 +1,4 @@
-/* The functions of p2popt/averager.h. They check the call, and drive the conference over the mail. */
+/* The functions of p2popt/averager.h. They check the call, and drive the conference over the channel. */
 #include "averager/averager_swarm.h"
 #include "averager/conference.h"
 #include "base/clock.h"
@@ -59,20 +59,20 @@ set_up(p2p_averager *self, const p2p_averager_config *config, p2p_node_config no
         (st = p2pi_slicing_init(&self->slicing, config, self->swarm, self->pool, self->arena)) != P2P_OK)
         return st;
     self->limit = p2pi_swarm_is_given(node.swarm, "rounds") && rounds != P2P_AUTO_INT ? (uint64_t)rounds : UINT64_MAX;
-    longest = P2PI_LETTER_HEAD_MAX + P2P_NOTE_MAX + self->slicing.longest;
+    longest = P2PI_MESSAGE_HEAD_MAX + P2P_NOTE_MAX + self->slicing.longest;
     *c = (p2pi_conference){ .rank = node.rank,
                             .nodes = self->slicing.nodes,
                             .pages = self->slicing.pages,
                             .portion = MAX(P2P_NOTE_MAX, MIN(self->slicing.longest, (size_t)self->slicing.bytes / 4)),
                             .hops = p2pi_slicing_hops(&self->slicing, config->latency, config->bandwidth),
-                            .lineage = { config->steps, p2pi_letter_hash(config->digest, config->steps) } };
+                            .lineage = { config->steps, p2pi_message_hash(config->digest, config->steps) } };
     node.swarm = self->swarm;
     if ((st = p2pi_slices_new(&c->slices, &self->slicing, c->rank, c->hops, (uint64_t)self->swarm->values.seed,
                               self->arena)) != P2P_OK ||
         (st = p2pi_conference_init(c, self->arena)) != P2P_OK ||
         (st = p2pi_averager_swarm_finish(self->swarm, &self->slicing, c->hops, longest)) != P2P_OK)
         return st;
-    return p2pi_mail_new(&c->mail, node, config->simulator, c->pages, longest);
+    return p2pi_channel_new(&c->channel, node, config->simulator, c->pages, longest);
 }
 
 p2p_status
@@ -102,9 +102,9 @@ p2p_averager_destroy(p2p_averager **averager)
 
     if (self == NULL)
         return;
-    if (self->conference.mail != NULL && !self->has_left)
+    if (self->conference.channel != NULL && !self->has_left)
         p2p_node_suspend(p2p_averager_node(self));
-    p2pi_mail_destroy(&self->conference.mail);
+    p2pi_channel_destroy(&self->conference.channel);
     p2pi_conference_clear(&self->conference);
     p2p_swarm_destroy(&self->swarm);
     p2pi_pool_destroy(&self->pool);
@@ -116,7 +116,7 @@ p2p_averager_destroy(p2p_averager **averager)
 p2p_node *
 p2p_averager_node(p2p_averager *self)
 {
-    return self != NULL ? p2pi_mail_node(self->conference.mail) : NULL;
+    return self != NULL ? p2pi_channel_node(self->conference.channel) : NULL;
 }
 
 /* ---- layers */
@@ -221,24 +221,24 @@ phase_after(int event)
     return event == P2P_AVERAGER_TAKE ? ADOPT : NO_TASK;
 }
 
-/* Wait for the mail, and use its outcome. *waits is set if the time is up. */
+/* Wait for the channel, and use its outcome. *waits is set if the time is up. */
 static p2p_status
-listen_to_mail(p2p_averager *self, double seconds, int *event, int *waits)
+listen_to_channel(p2p_averager *self, double seconds, int *event, int *waits)
 {
     p2pi_conference *c = &self->conference;
-    p2pi_mail_state state;
-    p2p_status st = p2pi_mail_wait(c->mail, seconds, &state);
+    p2pi_channel_state state;
+    p2p_status st = p2pi_channel_wait(c->channel, seconds, &state);
 
-    *waits = st == P2P_OK && state == P2PI_MAIL_WAITS;
+    *waits = st == P2P_OK && state == P2PI_CHANNEL_WAITS;
     if (st != P2P_OK || *waits)
         return st;
-    if (state == P2PI_MAIL_ENDED) {
+    if (state == P2PI_CHANNEL_ENDED) {
         self->phase = REPORT_END;
         return !self->is_connected || c->claim == P2PI_CLAIM_NONE || c->is_behind ? p2pi_conference_lost(c) : P2P_OK;
     }
-    if (state == P2PI_MAIL_CONNECTED) {
+    if (state == P2PI_CHANNEL_CONNECTED) {
         self->is_connected = 1;
-        c->claim = p2pi_mail_has_joined(c->mail) ? P2PI_CLAIM_NONE : c->claim;
+        c->claim = p2pi_channel_has_joined(c->channel) ? P2PI_CLAIM_NONE : c->claim;
     } else
         st = p2pi_conference_read(c, event);
     self->phase = phase_after(*event);
@@ -264,7 +264,7 @@ work(p2p_averager *self, double seconds, int *event, int *waits)
         self->phase = NO_TASK;
         return P2P_OK;
     default:
-        return listen_to_mail(self, seconds, event, waits);
+        return listen_to_channel(self, seconds, event, waits);
     }
 }
 

@@ -1,7 +1,7 @@
 #include "averager/averager_swarm.h"
 
-#include "averager/mail_method.h"
 #include "base/spec.h"
+#include "channel/channel_method.h"
 
 #include <math.h>
 #include <p2popt/unstable/swarm_details.h>
@@ -115,9 +115,9 @@ p2pi_averager_swarm_finish(p2p_swarm *self, const p2pi_slicing *slicing, int hop
                                     { "tolerance", "0" },
                                     { "search", "no" } };
     const double bytes = slicing->bytes * (hops == 1 ? (double)slicing->nodes - 1 : 1);
-    p2p_status st = p2pi_mail_method_register();
+    p2p_status st = p2pi_channel_method_register();
 
-    snprintf(method, sizeof method, P2PI_MAIL_METHOD ":compressor=(%s),entries=%zu,hops=%d,layers=%u,longest=%zu",
+    snprintf(method, sizeof method, P2PI_CHANNEL_METHOD ":compressor=(%s),entries=%zu,hops=%d,layers=%u,longest=%zu",
              self->values.compressor.s, slicing->entries, hops, slicing->checksum, longest);
     for (size_t i = 0; i < sizeof keys / sizeof *keys && st == P2P_OK; i++)
         st = p2p_swarm_set(self, keys[i][0], keys[i][1]);

@@ -9,7 +9,7 @@ p2pi_conference_init(p2pi_conference *self, p2pi_arena *arena)
     self->is_member = p2pi_arena_take(arena, self->nodes);
     self->is_heard = p2pi_arena_take(arena, self->nodes);
     self->is_chosen = p2pi_arena_take(arena, self->nodes);
-    self->letters = p2pi_arena_array(arena, self->nodes, sizeof *self->letters);
+    self->messages = p2pi_arena_array(arena, self->nodes, sizeof *self->messages);
     self->notes = p2pi_arena_array(arena, self->nodes, sizeof *self->notes);
     if (p2pi_arena_status(arena) != P2P_OK)
         return P2P_ENOMEM;
@@ -45,14 +45,14 @@ set_note(p2pi_note *note, const void *bytes, size_t len)
     note->len = len;
 }
 
-/* Keep the notes of some nodes, because the next hop overwrites their letters. */
+/* Keep the notes of some nodes, because the next hop overwrites their messages. */
 static void
 keep_notes(p2pi_conference *self, const uint8_t *is_kept)
 {
     for (size_t r = 0; r < self->nodes; r++) {
         self->notes[r].is_there = is_kept[r];
         if (is_kept[r] && r != self->rank)
-            set_note(&self->notes[r], self->letters[r].bytes, self->letters[r].len);
+            set_note(&self->notes[r], self->messages[r].bytes, self->messages[r].len);
     }
 }
 
@@ -71,7 +71,7 @@ p2pi_conference_adopt(p2pi_conference *self)
 void
 p2pi_conference_renounce(p2pi_conference *self)
 {
-    self->lineage.history = p2pi_letter_hash(self->lineage.history, self->rank);
+    self->lineage.history = p2pi_message_hash(self->lineage.history, self->rank);
     self->claim = self->claim == P2PI_CLAIM_FULL ? P2PI_CLAIM_RENOUNCED : self->claim;
     self->is_settled = 0;
 }
@@ -90,39 +90,39 @@ p2pi_conference_lost(const p2pi_conference *self)
 static uint32_t
 audience_of(const p2pi_conference *self)
 {
-    return (uint32_t)p2pi_letter_hash_nodes(0, self->is_heard, self->nodes);
+    return (uint32_t)p2pi_message_hash_nodes(0, self->is_heard, self->nodes);
 }
 
 static uint32_t
 ticket_of(const p2pi_conference *self)
 {
-    const uint64_t task = p2pi_letter_hash(self->history, (uint64_t)is_step(self->task));
+    const uint64_t task = p2pi_message_hash(self->history, (uint64_t)is_step(self->task));
 
-    return (uint32_t)p2pi_letter_hash_nodes(task, self->is_member, self->nodes);
+    return (uint32_t)p2pi_message_hash_nodes(task, self->is_member, self->nodes);
 }
 
-static p2pi_letter
+static p2pi_averager_message
 own_call(const p2pi_conference *self)
 {
     const p2pi_note *note = &self->notes[self->rank];
     const int takes = self->task == P2P_TASK_SETTLE || self->task == P2P_TASK_LEAVE;
 
-    return (p2pi_letter){ .kind = P2PI_LETTER_CALL,
-                          .task = self->task,
-                          .claim = self->claim,
-                          .lineage = self->lineage,
-                          .audience = audience_of(self),
-                          .bytes = note->bytes,
-                          .len = takes ? note->len : 0 };
+    return (p2pi_averager_message){ .kind = P2PI_MESSAGE_CALL,
+                                    .task = self->task,
+                                    .claim = self->claim,
+                                    .lineage = self->lineage,
+                                    .audience = audience_of(self),
+                                    .bytes = note->bytes,
+                                    .len = takes ? note->len : 0 };
 }
 
 static void
-write_head(p2pi_conference *self, size_t rank, p2pi_letter letter)
+write_head(p2pi_conference *self, size_t rank, p2pi_averager_message message)
 {
-    p2pi_letter_write(&letter, p2pi_mail_writer(self->mail, 0, rank));
+    p2pi_message_write(&message, p2pi_channel_writer(self->channel, 0, rank));
 }
 
-/* With one hop, all members get the same letter. */
+/* With one hop, all members get the same message. */
 static int
 has_own_opening(const p2pi_conference *self, size_t rank)
 {
@@ -133,7 +133,7 @@ static void
 write_records(p2pi_conference *self, size_t page)
 {
     for (size_t r = 0; r < self->nodes; r++) {
-        p2pi_writer *out = p2pi_mail_writer(self->mail, page, r);
+        p2pi_writer *out = p2pi_channel_writer(self->channel, page, r);
 
         if (out != NULL && has_own_opening(self, r))
             p2pi_slices_write_own(self->slices, page, r, out);
@@ -145,27 +145,27 @@ p2pi_conference_send_early(p2pi_conference *self)
 {
     p2p_status st = P2P_OK;
 
-    for (size_t page; st == P2P_OK && self->is_settled && (page = p2pi_mail_next_page(self->mail)) > 0 &&
+    for (size_t page; st == P2P_OK && self->is_settled && (page = p2pi_channel_next_page(self->channel)) > 0 &&
                       p2pi_slices_has_page(self->slices, page);) {
         write_records(self, page);
-        st = p2pi_mail_send_page(self->mail);
+        st = p2pi_channel_send_page(self->channel);
     }
     return st;
 }
 
-/* A node that is no member gets an empty letter, which it takes for a vote. It only needs to know that this is no call. */
+/* A node that is no member gets an empty message, which it takes for a vote. It only needs to know that this is no call. */
 static void
 write_opening(p2pi_conference *self)
 {
-    const p2pi_letter letter = { .kind = P2PI_LETTER_OPENING,
-                                 .task = self->task,
-                                 .ticket = ticket_of(self),
-                                 .bytes = self->notes[self->rank].bytes,
-                                 .len = self->notes[self->rank].len };
+    const p2pi_averager_message message = { .kind = P2PI_MESSAGE_OPENING,
+                                            .task = self->task,
+                                            .ticket = ticket_of(self),
+                                            .bytes = self->notes[self->rank].bytes,
+                                            .len = self->notes[self->rank].len };
 
     for (size_t r = 0; r < self->nodes; r++)
         if (has_own_opening(self, r))
-            write_head(self, r, letter);
+            write_head(self, r, message);
     for (size_t page = 0; page < self->pages && is_step(self->task); page++)
         write_records(self, page);
 }
@@ -175,31 +175,31 @@ write_slice(p2pi_conference *self)
 {
     p2p_status st = P2P_OK;
 
-    write_head(self, self->rank, (p2pi_letter){ .kind = P2PI_LETTER_SLICE });
+    write_head(self, self->rank, (p2pi_averager_message){ .kind = P2PI_MESSAGE_SLICE });
     for (size_t page = 0; page < self->pages && st == P2P_OK; page++)
         st = p2pi_slices_write_mean(self->slices, self->lineage.steps, page,
-                                    p2pi_mail_writer(self->mail, page, self->rank));
+                                    p2pi_channel_writer(self->channel, page, self->rank));
     return st;
 }
 
 static void
 write_state(p2pi_conference *self)
 {
-    const p2pi_letter letter = p2pi_giving_next(&self->giving, self->lineage, self->portion);
+    const p2pi_averager_message message = p2pi_giving_next(&self->giving, self->lineage, self->portion);
 
     for (size_t r = 0; r < self->nodes; r++)
         if (self->is_chosen[r])
-            write_head(self, r, letter);
+            write_head(self, r, message);
 }
 
 void
 p2pi_conference_begin(p2pi_conference *self, p2p_averager_task task, const void *note, size_t len)
 {
     /* Pages of a discarded gradient must not become part of a step, so a roll call uses up their hop. */
-    self->is_settled &= is_step(task) || !p2pi_mail_has_begun(self->mail);
+    self->is_settled &= is_step(task) || !p2pi_channel_has_begun(self->channel);
     self->task = task;
     self->next =
-        self->is_settled && (is_step(task) || task == P2P_TASK_GATHER) ? P2PI_LETTER_OPENING : P2PI_LETTER_CALL;
+        self->is_settled && (is_step(task) || task == P2P_TASK_GATHER) ? P2PI_MESSAGE_OPENING : P2PI_MESSAGE_CALL;
     for (size_t r = 0; r < self->nodes; r++)
         self->notes[r].is_there = 0;
     set_note(&self->notes[self->rank], note, len);
@@ -212,13 +212,13 @@ p2pi_conference_begin(p2pi_conference *self, p2p_averager_task task, const void 
 p2p_status
 p2pi_conference_write(p2pi_conference *self)
 {
-    if (self->next == P2PI_LETTER_CALL)
+    if (self->next == P2PI_MESSAGE_CALL)
         write_head(self, self->rank, own_call(self));
-    else if (self->next == P2PI_LETTER_OPENING)
+    else if (self->next == P2PI_MESSAGE_OPENING)
         write_opening(self);
-    else if (self->next == P2PI_LETTER_STATE)
+    else if (self->next == P2PI_MESSAGE_STATE)
         write_state(self);
-    return self->next == P2PI_LETTER_SLICE ? write_slice(self) : P2P_OK;
+    return self->next == P2PI_MESSAGE_SLICE ? write_slice(self) : P2P_OK;
 }
 
 /* ---- reading: steps and gatherings */
@@ -226,21 +226,21 @@ p2pi_conference_write(p2pi_conference *self)
 static void
 call_roll(p2pi_conference *self)
 {
-    self->next = P2PI_LETTER_CALL;
+    self->next = P2PI_MESSAGE_CALL;
     self->is_settled = 0;
 }
 
-/* Returns 1 if all other members have sent the same kind of letter as this node. */
+/* Returns 1 if all other members have sent the same kind of message as this node. */
 static int
 members_agree(const p2pi_conference *self)
 {
-    const uint32_t ticket = self->next == P2PI_LETTER_OPENING ? ticket_of(self) : 0;
+    const uint32_t ticket = self->next == P2PI_MESSAGE_OPENING ? ticket_of(self) : 0;
 
     for (size_t r = 0; r < self->nodes; r++) {
-        const p2pi_letter *letter = &self->letters[r];
-        const int abstains = self->next == P2PI_LETTER_VOTE && letter->kind == P2PI_LETTER_MISSING;
+        const p2pi_averager_message *message = &self->messages[r];
+        const int abstains = self->next == P2PI_MESSAGE_VOTE && message->kind == P2PI_MESSAGE_MISSING;
 
-        if (is_partner(self, r) && !abstains && (letter->kind != self->next || letter->ticket != ticket))
+        if (is_partner(self, r) && !abstains && (message->kind != self->next || message->ticket != ticket))
             return 0;
     }
     return 1;
@@ -256,7 +256,7 @@ read_records(p2pi_conference *self, records_fn *read)
     for (size_t r = 0; r < self->nodes; r++)
         for (size_t page = 0; page < self->pages && st == P2P_OK && is_partner(self, r); page++)
             st = read(self->slices, page, r,
-                      page == 0 ? self->letters[r].records : p2pi_mail_reader(self->mail, page, r));
+                      page == 0 ? self->messages[r].records : p2pi_channel_reader(self->channel, page, r));
     return st;
 }
 
@@ -265,10 +265,10 @@ commit(p2pi_conference *self)
 {
     self->is_settled &= memcmp(self->is_member, self->is_heard, self->nodes) == 0;
     if (is_step(self->task)) {
-        const uint64_t hop = p2pi_letter_hash(self->lineage.history, p2pi_mail_round(self->mail));
+        const uint64_t hop = p2pi_message_hash(self->lineage.history, p2pi_channel_round(self->channel));
 
         p2pi_slices_commit(self->slices, self->lineage.steps++);
-        self->history = self->lineage.history = p2pi_letter_hash_nodes(hop, self->is_member, self->nodes);
+        self->history = self->lineage.history = p2pi_message_hash_nodes(hop, self->is_member, self->nodes);
     }
     return P2P_AVERAGER_DONE;
 }
@@ -279,18 +279,18 @@ read_opening(p2pi_conference *self, int *event)
     p2p_status st;
 
     keep_notes(self, self->is_member);
-    self->next = P2PI_LETTER_VOTE;
+    self->next = P2PI_MESSAGE_VOTE;
     if (!is_step(self->task))
         return P2P_OK;
     self->is_last = self->task == P2P_TASK_LAST_STEP;
     for (size_t r = 0; r < self->nodes; r++)
-        self->is_last &= !is_partner(self, r) || self->letters[r].task == P2P_TASK_LAST_STEP;
+        self->is_last &= !is_partner(self, r) || self->messages[r].task == P2P_TASK_LAST_STEP;
     if ((st = read_records(self, p2pi_slices_read_own)) != P2P_OK)
         return st;
     if (self->hops == 1)
         *event = commit(self);
     else
-        self->next = P2PI_LETTER_SLICE;
+        self->next = P2PI_MESSAGE_SLICE;
     return P2P_OK;
 }
 
@@ -312,7 +312,8 @@ is_unanimous(const p2pi_conference *self)
     const uint32_t audience = audience_of(self);
 
     for (size_t r = 0; r < self->nodes; r++)
-        if (self->is_heard[r] && (self->letters[r].kind != P2PI_LETTER_CALL || self->letters[r].audience != audience))
+        if (self->is_heard[r] &&
+            (self->messages[r].kind != P2PI_MESSAGE_CALL || self->messages[r].audience != audience))
             return 0;
     return 1;
 }
@@ -335,17 +336,17 @@ follow(p2pi_conference *self, p2pi_roll roll)
     switch (roll.action) {
     case P2PI_ROLL_GIVE:
         keep_notes(self, self->is_chosen);
-        self->next = P2PI_LETTER_STATE;
+        self->next = P2PI_MESSAGE_STATE;
         return P2P_AVERAGER_GIVE;
     case P2PI_ROLL_DONE:
         choose_members(self, roll);
         for (size_t r = 0; r < self->nodes; r++)
-            self->is_chosen[r] &= self->letters[r].task == self->task;
+            self->is_chosen[r] &= self->messages[r].task == self->task;
         keep_notes(self, self->is_chosen);
         return P2P_AVERAGER_DONE;
     case P2PI_ROLL_OPEN:
         choose_members(self, roll);
-        self->next = P2PI_LETTER_OPENING;
+        self->next = P2PI_MESSAGE_OPENING;
         return P2PI_AVERAGER_CONTINUES;
     case P2PI_ROLL_OUTDATED:
         p2pi_conference_renounce(self);
@@ -364,8 +365,8 @@ read_states(p2pi_conference *self)
     p2p_status st = P2P_OK;
 
     for (size_t r = 0; r < self->nodes && (self->task == P2P_TASK_SETTLE || self->task == P2P_TASK_LEAVE); r++)
-        if (st == P2P_OK && self->letters[r].kind == P2PI_LETTER_STATE)
-            st = p2pi_taking_add(&self->taking, r, &self->letters[r]);
+        if (st == P2P_OK && self->messages[r].kind == P2PI_MESSAGE_STATE)
+            st = p2pi_taking_add(&self->taking, r, &self->messages[r]);
     return st;
 }
 
@@ -374,7 +375,7 @@ static p2p_status
 read_calls(p2pi_conference *self, int *event)
 {
     const int is_alone = self->nodes > 1 && count_heard(self, self->is_heard) == 0;
-    const p2pi_others others = is_alone ? p2pi_mail_others(self->mail) : P2PI_OTHERS_REMAIN;
+    const p2pi_others others = is_alone ? p2pi_channel_others(self->channel) : P2PI_OTHERS_REMAIN;
     const p2p_status st = read_states(self);
     p2pi_roll roll;
 
@@ -384,7 +385,7 @@ read_calls(p2pi_conference *self, int *event)
         (is_alone && others == P2PI_OTHERS_REMAIN))
         return st;
     p2pi_taking_clear(&self->taking);
-    roll = p2pi_roll_decide(self->letters, self->nodes, self->rank, self->is_chosen);
+    roll = p2pi_roll_decide(self->messages, self->nodes, self->rank, self->is_chosen);
     if (roll.action == P2PI_ROLL_LOST || (is_alone && (self->is_behind || others == P2PI_OTHERS_WENT_ON)))
         return p2pi_conference_lost(self);
     *event = follow(self, roll);
@@ -394,15 +395,16 @@ read_calls(p2pi_conference *self, int *event)
 /* ---- reading: all hops */
 
 static p2p_status
-open_letters(p2pi_conference *self)
+open_messages(p2pi_conference *self)
 {
-    self->letters[self->rank] = own_call(self);
+    self->messages[self->rank] = own_call(self);
     for (size_t r = 0; r < self->nodes; r++) {
         if (r == self->rank)
             continue;
-        self->letters[r] = (p2pi_letter){ .kind = P2PI_LETTER_MISSING };
-        self->is_heard[r] = (uint8_t)p2pi_mail_has(self->mail, r);
-        if (self->is_heard[r] && p2pi_letter_read(&self->letters[r], p2pi_mail_reader(self->mail, 0, r)) != P2P_OK)
+        self->messages[r] = (p2pi_averager_message){ .kind = P2PI_MESSAGE_MISSING };
+        self->is_heard[r] = (uint8_t)p2pi_channel_has(self->channel, r);
+        if (self->is_heard[r] &&
+            p2pi_message_read(&self->messages[r], p2pi_channel_reader(self->channel, 0, r)) != P2P_OK)
             return p2pi_fail_context(P2P_EPROTO, "node %zu", r);
     }
     return P2P_OK;
@@ -411,20 +413,20 @@ open_letters(p2pi_conference *self)
 p2p_status
 p2pi_conference_read(p2pi_conference *self, int *event)
 {
-    const p2p_status st = open_letters(self);
+    const p2p_status st = open_messages(self);
 
     *event = P2PI_AVERAGER_CONTINUES;
-    if (st != P2P_OK || self->next == P2PI_LETTER_CALL)
+    if (st != P2P_OK || self->next == P2PI_MESSAGE_CALL)
         return st == P2P_OK ? read_calls(self, event) : st;
-    if (self->next == P2PI_LETTER_STATE) {
+    if (self->next == P2PI_MESSAGE_STATE) {
         if (self->giving.sent == self->giving.len || count_heard(self, self->is_chosen) == 0)
             call_roll(self);
     } else if (!members_agree(self))
         call_roll(self);
-    else if (self->next == P2PI_LETTER_OPENING)
+    else if (self->next == P2PI_MESSAGE_OPENING)
         return read_opening(self, event);
-    else if (self->next == P2PI_LETTER_SLICE) {
-        self->next = P2PI_LETTER_VOTE;
+    else if (self->next == P2PI_MESSAGE_SLICE) {
+        self->next = P2PI_MESSAGE_VOTE;
         return read_records(self, p2pi_slices_read_mean);
     } else
         *event = commit(self);

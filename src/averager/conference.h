@@ -1,5 +1,5 @@
 /*
- * The protocol of an averager, without a network: it writes the letters of a hop, and reads the received ones.
+ * The protocol of an averager, without a network: it writes the messages of a hop, and reads the received ones.
  *
  *     step        opening (the own gradient), slice (the means of the owner), vote. With one hop: only the opening
  *     gathering   opening (the note), vote
@@ -9,7 +9,7 @@
  * all other nodes with the same result. After several failures, the histories may differ. The tickets of the next
  * opening reveal this, and the next settling repairs it.
  *
- * A roll call is repeated until all nodes call, and have got the letters of the same nodes in two hops in a row.
+ * A roll call is repeated until all nodes call, and have got the messages of the same nodes in two hops in a row.
  */
 #ifndef P2PI_CONFERENCE_H
 #define P2PI_CONFERENCE_H
@@ -28,7 +28,7 @@ typedef struct {
     size_t rank, nodes, pages;
     size_t portion; /* bytes of a state in one hop */
     int hops;
-    p2pi_mail *mail;
+    p2pi_channel *channel;
     p2pi_slices *slices;
     p2pi_lineage lineage;
 
@@ -39,13 +39,13 @@ typedef struct {
     uint8_t *is_member; /* by rank */
     uint8_t *is_heard;  /* by rank, in the last hop. This node is included */
     uint8_t *is_chosen; /* by rank, in the last roll call */
-    p2pi_letter *letters;
+    p2pi_averager_message *messages;
     p2pi_note *notes;
 
     /* The task. */
     p2p_averager_task task;
-    p2pi_letter_kind next; /* of the letters of this node */
-    int is_last;           /* all members have P2P_TASK_LAST_STEP */
+    p2pi_message_kind next; /* of the messages of this node */
+    int is_last;            /* all members have P2P_TASK_LAST_STEP */
     p2pi_giving giving;
     p2pi_taking taking;
 } p2pi_conference;
@@ -59,9 +59,9 @@ void p2pi_conference_clear(p2pi_conference *self);
 /** Send the pages of the next step whose layers are all put. */
 p2p_status p2pi_conference_send_early(p2pi_conference *self);
 void p2pi_conference_begin(p2pi_conference *self, p2p_averager_task task, const void *note, size_t len);
-/** Write the letters of the next hop. After P2P_AVERAGER_GIVE, self->giving must be set first. P2P_EPROTO. */
+/** Write the messages of the next hop. After P2P_AVERAGER_GIVE, self->giving must be set first. P2P_EPROTO. */
 p2p_status p2pi_conference_write(p2pi_conference *self);
-/** Use the letters of a closed hop, and set the event. P2P_EPROTO, P2P_ENOMEM, or that of p2pi_conference_lost. */
+/** Use the messages of a closed hop, and set the event. P2P_EPROTO, P2P_ENOMEM, or that of p2pi_conference_lost. */
 p2p_status p2pi_conference_read(p2pi_conference *self, int *event);
 
 /** After P2P_AVERAGER_TAKE: the program has loaded the state. */

@@ -5,43 +5,43 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-p2pi_letter
+p2pi_averager_message
 p2pi_giving_next(p2pi_giving *self, p2pi_lineage lineage, size_t portion)
 {
-    const p2pi_letter letter = { .kind = P2PI_LETTER_STATE,
-                                 .lineage = lineage,
-                                 .offset = self->sent,
-                                 .total = self->len,
-                                 .bytes = self->len > 0 ? self->bytes + self->sent : NULL,
-                                 .len = MIN(portion, self->len - self->sent) };
+    const p2pi_averager_message message = { .kind = P2PI_MESSAGE_STATE,
+                                            .lineage = lineage,
+                                            .offset = self->sent,
+                                            .total = self->len,
+                                            .bytes = self->len > 0 ? self->bytes + self->sent : NULL,
+                                            .len = MIN(portion, self->len - self->sent) };
 
-    self->sent += letter.len;
-    return letter;
+    self->sent += message.len;
+    return message;
 }
 
 static int
-continues(const p2pi_taking *self, size_t sender, const p2pi_letter *letter)
+continues(const p2pi_taking *self, size_t sender, const p2pi_averager_message *message)
 {
-    return self->bytes != NULL && sender == self->giver && letter->lineage.history == self->lineage.history &&
-           letter->total == self->len && letter->offset == self->received;
+    return self->bytes != NULL && sender == self->giver && message->lineage.history == self->lineage.history &&
+           message->total == self->len && message->offset == self->received;
 }
 
 /* The memory grows with the portions, so a false total costs nothing. */
 p2p_status
-p2pi_taking_add(p2pi_taking *self, size_t sender, const p2pi_letter *letter)
+p2pi_taking_add(p2pi_taking *self, size_t sender, const p2pi_averager_message *message)
 {
     uint8_t *grown;
 
-    if (letter->offset == 0) {
+    if (message->offset == 0) {
         p2pi_taking_clear(self);
-        *self = (p2pi_taking){ NULL, (size_t)letter->total, 0, sender, letter->lineage };
-    } else if (!continues(self, sender, letter))
+        *self = (p2pi_taking){ NULL, (size_t)message->total, 0, sender, message->lineage };
+    } else if (!continues(self, sender, message))
         return P2P_OK;
-    if ((grown = realloc(self->bytes, self->received + letter->len + 1)) == NULL)
+    if ((grown = realloc(self->bytes, self->received + message->len + 1)) == NULL)
         return p2pi_fail_memory("the state of the leader", self->len);
     self->bytes = grown;
-    memcpy(self->bytes + self->received, letter->bytes, letter->len);
-    self->received += letter->len;
+    memcpy(self->bytes + self->received, message->bytes, message->len);
+    self->received += message->len;
     return P2P_OK;
 }
 

@@ -2,7 +2,7 @@
 #ifndef P2PI_HANDOVER_H
 #define P2PI_HANDOVER_H
 
-#include "averager/letter.h"
+#include "averager/averager_message.h"
 
 /** The giver. Its bytes are borrowed. */
 typedef struct {
@@ -10,8 +10,8 @@ typedef struct {
     size_t len, sent;
 } p2pi_giving;
 
-/** Returns the letter with the next portion, of at most `portion` bytes. */
-p2pi_letter p2pi_giving_next(p2pi_giving *self, p2pi_lineage lineage, size_t portion);
+/** Returns the message with the next portion, of at most `portion` bytes. */
+p2pi_averager_message p2pi_giving_next(p2pi_giving *self, p2pi_lineage lineage, size_t portion);
 
 /** A taker. It is zeroed at first. */
 typedef struct {
@@ -20,8 +20,8 @@ typedef struct {
     p2pi_lineage lineage;
 } p2pi_taking;
 
-/** Add a letter with a portion. It is ignored unless it begins a state, or continues the one so far. P2P_ENOMEM. */
-p2p_status p2pi_taking_add(p2pi_taking *self, size_t sender, const p2pi_letter *letter);
+/** Add a message with a portion. It is ignored unless it begins a state, or continues the one so far. P2P_ENOMEM. */
+p2p_status p2pi_taking_add(p2pi_taking *self, size_t sender, const p2pi_averager_message *message);
 int p2pi_taking_is_complete(const p2pi_taking *self);
 void p2pi_taking_clear(p2pi_taking *self);
 

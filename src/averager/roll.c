@@ -14,49 +14,50 @@ enum {
 };
 
 static int
-has_called(const p2pi_letter *letter)
+has_called(const p2pi_averager_message *message)
 {
-    return letter->kind == P2PI_LETTER_CALL;
+    return message->kind == P2PI_MESSAGE_CALL;
 }
 
 static size_t
-count_equal(const p2pi_letter *letters, size_t nodes, uint64_t history)
+count_equal(const p2pi_averager_message *messages, size_t nodes, uint64_t history)
 {
     size_t count = 0;
 
     for (size_t r = 0; r < nodes; r++)
-        count += has_called(&letters[r]) && letters[r].lineage.history == history;
+        count += has_called(&messages[r]) && messages[r].lineage.history == history;
     return count;
 }
 
 static int
-is_better(const p2pi_letter *letters, size_t nodes, const p2pi_letter *a, const p2pi_letter *b)
+is_better(const p2pi_averager_message *messages, size_t nodes, const p2pi_averager_message *a,
+          const p2pi_averager_message *b)
 {
     if (a->claim != b->claim)
         return a->claim < b->claim;
     if (a->lineage.steps != b->lineage.steps)
         return a->lineage.steps > b->lineage.steps;
     return a->lineage.history != b->lineage.history &&
-           count_equal(letters, nodes, a->lineage.history) > count_equal(letters, nodes, b->lineage.history);
+           count_equal(messages, nodes, a->lineage.history) > count_equal(messages, nodes, b->lineage.history);
 }
 
-static const p2pi_letter *
-leader_of(const p2pi_letter *letters, size_t nodes)
+static const p2pi_averager_message *
+leader_of(const p2pi_averager_message *messages, size_t nodes)
 {
-    const p2pi_letter *leader = NULL;
+    const p2pi_averager_message *leader = NULL;
 
-    for (const p2pi_letter *other = letters; other < letters + nodes; other++)
-        if (has_called(other) && (leader == NULL || is_better(letters, nodes, other, leader)))
+    for (const p2pi_averager_message *other = messages; other < messages + nodes; other++)
+        if (has_called(other) && (leader == NULL || is_better(messages, nodes, other, leader)))
             leader = other;
     return leader;
 }
 
 static unsigned
-set_of(const p2pi_letter *letter, uint64_t history)
+set_of(const p2pi_averager_message *message, uint64_t history)
 {
-    if (!has_called(letter))
+    if (!has_called(message))
         return 0;
-    return letter->lineage.history == history ? CURRENT(letter->task) : OUTDATED(letter->task);
+    return message->lineage.history == history ? CURRENT(message->task) : OUTDATED(message->task);
 }
 
 /* Returns the nodes that act, and sets their action and the nodes that it concerns. */
@@ -80,9 +81,9 @@ apply_rules(unsigned present, p2pi_roll_action *action, unsigned *chosen)
 }
 
 p2pi_roll
-p2pi_roll_decide(const p2pi_letter *letters, size_t nodes, size_t rank, uint8_t *is_chosen)
+p2pi_roll_decide(const p2pi_averager_message *messages, size_t nodes, size_t rank, uint8_t *is_chosen)
 {
-    const p2pi_letter *leader = leader_of(letters, nodes);
+    const p2pi_averager_message *leader = leader_of(messages, nodes);
     unsigned present = 0, lower = 0, actors, chosen, own;
     p2pi_roll roll = { .action = P2PI_ROLL_LOST };
 
@@ -91,13 +92,13 @@ p2pi_roll_decide(const p2pi_letter *letters, size_t nodes, size_t rank, uint8_t 
     roll.history = leader->lineage.history;
     for (size_t r = 0; r < nodes; r++) {
         lower = r == rank ? present : lower;
-        present |= set_of(&letters[r], roll.history);
+        present |= set_of(&messages[r], roll.history);
     }
-    own = set_of(&letters[rank], roll.history);
+    own = set_of(&messages[rank], roll.history);
     roll.is_uniform = present <= ALL_CURRENT && !(present & CURRENT(P2P_TASK_LEAVE));
     actors = apply_rules(present, &roll.action, &chosen);
     for (size_t r = 0; r < nodes; r++)
-        is_chosen[r] = (set_of(&letters[r], roll.history) & chosen) != 0;
+        is_chosen[r] = (set_of(&messages[r], roll.history) & chosen) != 0;
     if (own & LATE_STEPPERS)
         roll.action = P2PI_ROLL_OUTDATED;
     else if (!(own & actors) || (roll.action == P2PI_ROLL_GIVE && (lower & GIVERS)))

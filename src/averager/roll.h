@@ -14,7 +14,7 @@
 #ifndef P2PI_ROLL_H
 #define P2PI_ROLL_H
 
-#include "averager/letter.h"
+#include "averager/averager_message.h"
 
 typedef enum {
     P2PI_ROLL_AGAIN,
@@ -31,7 +31,7 @@ typedef struct {
     int is_uniform;   /* all nodes that have called are current, and none leaves */
 } p2pi_roll;
 
-/** letters: a call or P2PI_LETTER_MISSING for each rank, with the own call. is_chosen gets an entry for each rank. */
-p2pi_roll p2pi_roll_decide(const p2pi_letter *letters, size_t nodes, size_t rank, uint8_t *is_chosen);
+/** messages: a call or P2PI_MESSAGE_MISSING for each rank, with the own call. is_chosen gets an entry for each rank. */
+p2pi_roll p2pi_roll_decide(const p2pi_averager_message *messages, size_t nodes, size_t rank, uint8_t *is_chosen);
 
 #endif

@@ -2,12 +2,12 @@
  * The division of a gradient, which is equal at all nodes.
  *
  * A piece has consecutive entries of one layer, and is compressed as a whole. The pieces of a node are its slice. Long
- * layers are divided into stripes, so that each page of a letter (mail.h) loads all links equally.
+ * layers are divided into stripes, so that each page of a message (channel.h) loads all links equally.
  */
 #ifndef P2PI_SLICING_H
 #define P2PI_SLICING_H
 
-#include "averager/mail.h"
+#include "channel/channel.h"
 #include "collective/pool.h"
 #include "swarm/description.h"
 

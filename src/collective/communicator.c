@@ -16,8 +16,7 @@ p2pi_comm_init(p2pi_comm *self, p2p_vec x, const char *aggregator, const char *c
         return P2P_ENOMEM;
     self->target = self->source + members;
     if ((st = p2pi_pool_reserve(self->pool, p2pi_bytes_of(x))) != P2P_OK ||
-        (channel != NULL &&
-         (st = p2pi_channel_open(&self->channel, channel, self->group.seed, self->arena)) != P2P_OK) ||
+        (channel != NULL && (st = p2pi_radio_open(&self->radio, channel, self->group.seed, self->arena)) != P2P_OK) ||
         (st = p2pi_screening_init(&self->screening, &self->group, aggregator, self->shape, &self->states)) != P2P_OK)
         return st;
     return p2pi_state_add(&self->states, "x", P2PI_STATE_OWN, x, &self->x);

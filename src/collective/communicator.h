@@ -2,9 +2,9 @@
 #ifndef P2PI_COMMUNICATOR_H
 #define P2PI_COMMUNICATOR_H
 
-#include "collective/channel.h"
 #include "collective/hop.h"
 #include "collective/pool.h"
+#include "collective/radio.h"
 #include "collective/screening.h"
 
 #include <p2popt/filter.h>
@@ -35,7 +35,7 @@ typedef struct {
     p2p_view shape; /* of the iterate; no data */
     p2pi_screening screening;
     p2pi_hop hop;
-    p2pi_channel *channel;    /* NULL: sums arrive without noise */
+    p2pi_radio *radio;        /* NULL: sums arrive without noise */
     struct p2pi_basis *basis; /* NULL: no collective has one */
     p2p_collective *compact;  /* the gossip that stores sums or 16 bits (storage.h); NULL: none */
     void **source, **target;  /* scratch for kernels: one operand, result and weight for each member */

@@ -1,7 +1,6 @@
 # Collectives: their routes, compressors, references and messages.
 libcore_la_SOURCES += \
 	%D%/basis.c %D%/basis.h \
-	%D%/channel.c %D%/channel.h \
 	%D%/communicator.c %D%/communicator.h \
 	%D%/encoding.c %D%/encoding.h \
 	%D%/filtering.c %D%/filtering.h \
@@ -13,6 +12,7 @@ libcore_la_SOURCES += \
 	%D%/fixed_point.c %D%/fixed_point.h \
 	%D%/pair_masks.c %D%/pair_masks.h \
 	%D%/pool.c %D%/pool.h \
+	%D%/radio.c %D%/radio.h \
 	%D%/resync.c %D%/resync.h \
 	%D%/route.h \
 	%D%/screening.c %D%/screening.h \

@@ -226,7 +226,7 @@ used_channel(const p2pi_part *part)
     const int mixes = uses == (P2PI_USES_GOSSIP | P2PI_USES_RULE) && part->collectives->next == NULL &&
                       !part->comm.screening.gossip;
 
-    if (part->comm.channel == NULL || (uses & P2PI_USES_SUMS) || mixes)
+    if (part->comm.radio == NULL || (uses & P2PI_USES_SUMS) || mixes)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP, "method \"%s\" does not use sums of signals, which a channel needs",
                     part->setting.method);
@@ -240,9 +240,9 @@ used_pace(const p2pi_part *part)
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\" cannot fill rounds of a fixed time with local steps; leave out every",
                         part->setting.method);
-    if (part->paced && (part->comm.channel != NULL || part->comm.filter != NULL))
+    if (part->paced && (part->comm.radio != NULL || part->comm.filter != NULL))
         return p2p_fail(P2P_ENOTSUP, "%s would falsify the work that a node reports: leave out every",
-                        part->comm.channel != NULL ? "the channel" : "a filter or an attack");
+                        part->comm.radio != NULL ? "the channel" : "a filter or an attack");
     return P2P_OK;
 }
 
@@ -260,7 +260,7 @@ warn_if_inexact(p2pi_part *part)
                          s->spec);
     else if (s->robust)
         p2pi_text_append(cause.s, sizeof cause.s, "aggregator \"%s\", even without an attack", s->spec);
-    else if (part->comm.channel != NULL)
+    else if (part->comm.radio != NULL)
         p2pi_text_append(cause.s, sizeof cause.s, "the noise of a channel");
     else if (part->comm.storage == P2PI_STORE_F16 || part->comm.storage == P2PI_STORE_BF16)
         p2pi_text_append(cause.s, sizeof cause.s, "state %s", p2pi_storage_name(part->comm.storage));
@@ -284,7 +284,7 @@ p2pi_is_exact(const p2pi_part *part)
 {
     const unsigned traits = part->method->traits;
 
-    if (part->comm.screening.robust || part->comm.channel != NULL || part->comm.storage == P2PI_STORE_F16 ||
+    if (part->comm.screening.robust || part->comm.radio != NULL || part->comm.storage == P2PI_STORE_F16 ||
         part->comm.storage == P2PI_STORE_BF16)
         return 0;
     return (traits & (P2P_METHOD_EXACT | P2P_METHOD_SEARCH)) ||

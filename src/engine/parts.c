@@ -86,9 +86,8 @@ describe_setting(p2pi_part *part, const p2pi_engine_config *config)
                                    .shuffle = config->batch.shuffle,
                                    .robust = part->comm.screening.robust };
     describe_graph(&part->setting, &part->comm.group, config->figures);
-    if (part->comm.channel != NULL)
-        part->setting.noise =
-            p2pi_channel_noise(part->comm.channel, part->setting.dim) * loudest_share(config->topology);
+    if (part->comm.radio != NULL)
+        part->setting.noise = p2pi_radio_noise(part->comm.radio, part->setting.dim) * loudest_share(config->topology);
     part->context.root = p2pi_group_is_root(&part->comm.group);
 }
 
@@ -234,7 +233,7 @@ obstacle(const p2pi_part *whole, size_t chunk)
         return "the compressor";
     if (whole->comm.screening.robust)
         return "the aggregator";
-    return whole->comm.channel != NULL ? "the channel" : NULL;
+    return whole->comm.radio != NULL ? "the channel" : NULL;
 }
 
 /* Add a part for the entries from .. end - 1 of the vectors. */

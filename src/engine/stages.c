@@ -9,8 +9,8 @@ begin_hop(p2pi_comm *comm)
 {
     p2pi_hop_begin(&comm->hop);
     comm->share.count = 0;
-    if (comm->channel != NULL)
-        p2pi_channel_begin(comm->channel, comm->group.round);
+    if (comm->radio != NULL)
+        p2pi_radio_begin(comm->radio, comm->group.round);
 }
 
 void

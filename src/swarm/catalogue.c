@@ -7,7 +7,7 @@
 #include "base/option_value.h"
 #include "base/spec.h"
 #include "base/spec_reader.h"
-#include "collective/channel.h"
+#include "collective/radio.h"
 #include "compress/compressor_table.h"
 #include "data/partition.h"
 #include "method/automatic.h"
@@ -47,7 +47,7 @@ static const struct {
     [P2P_FAMILY_AGGREGATOR] = { "aggregator", p2pi_aggregator_entry, p2pi_aggregator_parse },
     [P2P_FAMILY_TRANSPORT] = { "transport", p2pi_transport_entry, p2pi_transport_spec },
     [P2P_FAMILY_ATTACK] = { "attack", p2pi_attack_entry, NULL },
-    [P2P_FAMILY_CHANNEL] = { "channel", p2pi_channel_entry, p2pi_channel_spec },
+    [P2P_FAMILY_CHANNEL] = { "channel", p2pi_radio_entry, p2pi_radio_spec },
     [P2P_FAMILY_COUNT] = { "shard", NULL, p2pi_partition_spec },
 };
 

@@ -1,12 +1,12 @@
 /*
- * Three averagers exchange their letters, and the input forges some of them. This file replaces averager/mail.c.
+ * Three averagers exchange their messages, and the input forges some of them. This file replaces channel/channel.c.
  *
  * The first byte chooses the compressor, the hops, the second page, and a node with an old state. After it, a node takes one
  * byte for each of its tasks, and the network takes one for each forgery and one for the end of a hop.
  */
-#include "averager/letter.h"
-#include "averager/mail.h"
+#include "averager/averager_message.h"
 #include "base/text.h"
+#include "channel/channel.h"
 
 #include <stdlib.h>
 
@@ -22,14 +22,14 @@ typedef struct {
     size_t received;
 } tray;
 
-struct p2pi_mail {
+struct p2pi_channel {
     size_t pages, longest, unsent;
     int is_connected, is_closed, has[NODES];
     tray trays[PAGES][NODES];
 };
 
 static const p2p_averager_layer layers[] = { { "x", DIM, 0 }, { "bias", 2, 1 }, { "a second page", BALLAST, 1 } };
-static p2pi_mail mails[NODES];
+static p2pi_channel channels[NODES];
 static p2p_averager *averagers[NODES]; /* NULL: the node has left or failed */
 static size_t layer_count;
 static p2pi_reader input;
@@ -49,10 +49,10 @@ next_byte(void)
     return (size_t)p2pi_read_uint(&input, 1);
 }
 
-/* ---- the mail */
+/* ---- the channel */
 
 static void
-clear_pages(p2pi_mail *self)
+clear_pages(p2pi_channel *self)
 {
     for (size_t k = 0; k < self->pages * NODES; k++) {
         tray *t = &self->trays[k / NODES][k % NODES];
@@ -65,14 +65,14 @@ clear_pages(p2pi_mail *self)
 
 /* The trays are static, because a block of their size is slow under a sanitizer. */
 p2p_status
-p2pi_mail_new(p2pi_mail **out, p2p_node_config config, p2p_simulator *simulator, size_t pages, size_t longest)
+p2pi_channel_new(p2pi_channel **out, p2p_node_config config, p2p_simulator *simulator, size_t pages, size_t longest)
 {
     static uint8_t space[NODES][PAGES * NODES][2 * P2P_NOTE_MAX];
-    p2pi_mail *self = *out = &mails[config.rank];
+    p2pi_channel *self = *out = &channels[config.rank];
 
     (void)simulator;
     require(pages == layer_count - 1 && longest <= sizeof **space);
-    *self = (p2pi_mail){ .pages = pages, .longest = longest };
+    *self = (p2pi_channel){ .pages = pages, .longest = longest };
     for (size_t k = 0; k < pages * NODES; k++)
         self->trays[k / NODES][k % NODES].out = space[config.rank][k];
     clear_pages(self);
@@ -80,7 +80,7 @@ p2pi_mail_new(p2pi_mail **out, p2p_node_config config, p2p_simulator *simulator,
 }
 
 void
-p2pi_mail_destroy(p2pi_mail **self)
+p2pi_channel_destroy(p2pi_channel **self)
 {
     for (size_t k = 0; *self != NULL && k < (*self)->pages * NODES; k++)
         free((*self)->trays[k / NODES][k % NODES].in);
@@ -88,78 +88,78 @@ p2pi_mail_destroy(p2pi_mail **self)
 }
 
 p2p_node *
-p2pi_mail_node(const p2pi_mail *self)
+p2pi_channel_node(const p2pi_channel *self)
 {
     (void)self;
     return NULL;
 }
 
 p2pi_writer *
-p2pi_mail_writer(p2pi_mail *self, size_t page, size_t rank)
+p2pi_channel_writer(p2pi_channel *self, size_t page, size_t rank)
 {
     return page < self->unsent ? &self->trays[page][rank].writer : NULL;
 }
 
 size_t
-p2pi_mail_next_page(const p2pi_mail *self)
+p2pi_channel_next_page(const p2pi_channel *self)
 {
     return self->is_connected ? self->unsent - 1 : 0;
 }
 
 p2p_status
-p2pi_mail_send_page(p2pi_mail *self)
+p2pi_channel_send_page(p2pi_channel *self)
 {
     self->unsent--;
     return P2P_OK;
 }
 
 int
-p2pi_mail_has_begun(const p2pi_mail *self)
+p2pi_channel_has_begun(const p2pi_channel *self)
 {
     return self->unsent < self->pages;
 }
 
 p2p_status
-p2pi_mail_wait(p2pi_mail *self, double seconds, p2pi_mail_state *state)
+p2pi_channel_wait(p2pi_channel *self, double seconds, p2pi_channel_state *state)
 {
     (void)seconds;
-    *state = self->is_closed ? P2PI_MAIL_CLOSED : P2PI_MAIL_WAITS;
+    *state = self->is_closed ? P2PI_CHANNEL_CLOSED : P2PI_CHANNEL_WAITS;
     if (!self->is_connected)
-        *state = P2PI_MAIL_CONNECTED;
+        *state = P2PI_CHANNEL_CONNECTED;
     self->is_connected = 1;
     self->is_closed = 0;
     return P2P_OK;
 }
 
 int
-p2pi_mail_has_joined(const p2pi_mail *self)
+p2pi_channel_has_joined(const p2pi_channel *self)
 {
     (void)self;
     return 0;
 }
 
 int
-p2pi_mail_has(const p2pi_mail *self, size_t rank)
+p2pi_channel_has(const p2pi_channel *self, size_t rank)
 {
     return self->has[rank];
 }
 
 p2pi_reader
-p2pi_mail_reader(const p2pi_mail *self, size_t page, size_t rank)
+p2pi_channel_reader(const p2pi_channel *self, size_t page, size_t rank)
 {
     require(self->has[rank]);
     return p2pi_reader_of(self->trays[page][rank].in, self->trays[page][rank].received);
 }
 
 uint32_t
-p2pi_mail_round(const p2pi_mail *self)
+p2pi_channel_round(const p2pi_channel *self)
 {
     (void)self;
     return hop;
 }
 
 p2pi_others
-p2pi_mail_others(const p2pi_mail *self)
+p2pi_channel_others(const p2pi_channel *self)
 {
     (void)self;
     return P2PI_OTHERS_LEFT;
@@ -178,12 +178,12 @@ fill(tray *t, const uint8_t *bytes, size_t len)
 static void
 deliver(size_t from, size_t to)
 {
-    mails[to].has[from] = averagers[from] != NULL;
-    for (size_t page = 0; page < mails[to].pages; page++) {
-        const tray *trays = mails[from].trays[page];
+    channels[to].has[from] = averagers[from] != NULL;
+    for (size_t page = 0; page < channels[to].pages; page++) {
+        const tray *trays = channels[from].trays[page];
         const tray *t = trays[to].writer.at > trays[to].out ? &trays[to] : &trays[from];
 
-        fill(&mails[to].trays[page][from], t->out, (size_t)(t->writer.at - t->out));
+        fill(&channels[to].trays[page][from], t->out, (size_t)(t->writer.at - t->out));
     }
 }
 
@@ -194,13 +194,13 @@ forge(size_t kind)
     const size_t place = next_byte(), to = place % NODES, from = (to + 1 + place / NODES % 2) % NODES;
     const size_t number = kind != LOSE ? next_byte() : 0;
     const uint8_t *bytes = p2pi_read_bytes(&input, kind == REPLACE ? number : kind == CHANGE);
-    tray *t = &mails[to].trays[place / NODES / 2 % mails[to].pages][from];
+    tray *t = &channels[to].trays[place / NODES / 2 % channels[to].pages][from];
 
     if (averagers[to] == NULL || bytes == NULL)
         return;
     is_forged |= kind != LOSE;
     if (kind == LOSE)
-        mails[to].has[from] = 0;
+        channels[to].has[from] = 0;
     else if (kind == REPLACE)
         fill(t, bytes, number);
     else if (number < t->received)
@@ -217,8 +217,8 @@ close_hop(void)
     for (size_t kind; (kind = next_byte() % FORGERIES) != END_OF_HOP;)
         forge(kind);
     for (size_t rank = 0; rank < NODES; rank++) {
-        clear_pages(&mails[rank]);
-        mails[rank].is_closed = 1;
+        clear_pages(&channels[rank]);
+        channels[rank].is_closed = 1;
     }
 }
 
@@ -246,7 +246,7 @@ read_all(const void *bytes, size_t len)
     static volatile uint64_t hash;
 
     for (size_t k = 0; bytes != NULL && k < len; k++)
-        hash = p2pi_letter_hash(hash, ((const uint8_t *)bytes)[k]);
+        hash = p2pi_message_hash(hash, ((const uint8_t *)bytes)[k]);
 }
 
 static p2p_status

@@ -159,14 +159,14 @@ add_noise(const p2p_collective *c, double b, p2p_vec z)
         p2pi_gossip_update(v, g->weight[j], reals_of(c, j));
         largest = fmax(largest, p2p_vec_norm2(p2p_view_of(v)));
     }
-    p2pi_channel_hiss(c->comm->channel, largest, g->rank, c->used->id, b, z);
+    p2pi_radio_hiss(c->comm->radio, largest, g->rank, c->used->id, b, z);
 }
 
 static p2p_status
 mix_dense(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
 {
     weighted_mix(c, a, y, b, z);
-    if (c->comm->channel != NULL && c->used->plain && !(c->flags & P2P_NUMBER))
+    if (c->comm->radio != NULL && c->used->plain && !(c->flags & P2P_NUMBER))
         add_noise(c, b, z);
     return P2P_OK;
 }

@@ -151,7 +151,7 @@ p2pi_all_reduce_open(p2pi_comm *comm, const char *spec, size_t stream, size_t di
                         "compressor \"%s\": its messages do not add up over an all-reduce: use a linear or additive "
                         "one, such as powersgd, maxnorm, clt or randk:shared=1",
                         p2p_compressor_spec(model.compressor));
-    if (comm->channel == NULL || (st = open_channel(self, model.compressor)) == P2P_OK)
+    if (comm->radio == NULL || (st = open_channel(self, model.compressor)) == P2P_OK)
         st = open_transfer(self, model);
     *out = self->transfer;
     return st == P2P_OK ? p2pi_comm_share_states(comm, *out, p2pi_compressor_codec(model.compressor)->info.common)
@@ -264,14 +264,14 @@ measure_senders(reduction *self)
     const size_t columns = p2pi_collective_blocks(self->transfer->compressor, self->phase);
 
     p2pi_loudness_begin(&self->loudness, self->phases[self->phase].count,
-                        p2pi_channel_blocks(self->comm->channel, columns));
+                        p2pi_radio_blocks(self->comm->radio, columns));
     p2pi_loudness_add(&self->loudness, p2p_view_of(as_reals(self, self->buffers[self->phase])));
     for (size_t j = 0; j < g->degree; j++)
         if (has_summand(self, j)) {
             memcpy(self->scratch, self->transfer->message[j].bytes, self->phases[self->phase].bytes);
             p2pi_loudness_add(&self->loudness, p2p_view_of(as_reals(self, self->scratch)));
         }
-    p2pi_channel_hear(self->comm->channel, &self->loudness);
+    p2pi_radio_hear(self->comm->radio, &self->loudness);
 }
 
 /* All roots add the same noise. The sums of a hop share the power, so all are measured before the first one changes. */
@@ -280,11 +280,11 @@ add_noise(reduction *self)
 {
     const p2pi_hop *hop = &self->comm->hop;
 
-    if (!p2pi_channel_has_heard(self->comm->channel))
+    if (!p2pi_radio_has_heard(self->comm->radio))
         for (size_t i = 0; i < hop->count; i++)
             if (hop->sent[i]->accept == accept_segment)
                 measure_senders(hop->sent[i]->owner);
-    p2pi_channel_disturb(self->comm->channel, &self->loudness, 0, as_reals(self, self->total));
+    p2pi_radio_disturb(self->comm->radio, &self->loudness, 0, as_reals(self, self->total));
 }
 
 /* ---- receiving */
@@ -321,7 +321,7 @@ reduce_all(reduction *self)
             take(self, p2pi_group_ordered(g, i), count++ > 0, self->total);
     if (count == 0)
         return;
-    if (self->comm->channel != NULL)
+    if (self->comm->radio != NULL)
         add_noise(self);
     replace_missing(self, count, self->total);
     memcpy(self->buffers[self->phase], self->total, phase->bytes);

@@ -59,9 +59,9 @@ summed_open(p2p_collective *c, const p2p_collective_config *config)
     unsigned traits;
     p2p_status st = p2pi_compressor_traits_of(config->compressor, &traits);
 
-    if (comm->channel != NULL && config->power != NULL)
-        p2pi_channel_split(comm->channel, *config->power);
-    if ((c->flags & P2P_BY_LAYERS) && config->dim == 0 && (!(traits & P2PI_IDENTITY) || comm->channel != NULL))
+    if (comm->radio != NULL && config->power != NULL)
+        p2pi_radio_split(comm->radio, *config->power);
+    if ((c->flags & P2P_BY_LAYERS) && config->dim == 0 && (!(traits & P2PI_IDENTITY) || comm->radio != NULL))
         p2p_problem_layers(comm->problem, &layers, &layer);
     for (size_t l = 0; l < layers && st == P2P_OK; l++)
         st = open_layer(c, config->compressor, traits, (config->stream > 0 ? config->stream - 1 : 0) + l, &layer[l]);

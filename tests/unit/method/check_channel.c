@@ -1,5 +1,5 @@
 /* The channel with noise: how much of it there is, who gets which part of the power, and that all hear the same. */
-#include "collective/channel.h"
+#include "collective/radio.h"
 #include "trial.h"
 
 #include <math.h>
@@ -10,14 +10,14 @@ enum { BIG = 4000, NODES = 8, DIM = 20 };
 
 static p2pi_arena *arena;
 
-static p2pi_channel *
+static p2pi_radio *
 open_channel(const char *spec)
 {
-    p2pi_channel *channel;
+    p2pi_radio *channel;
 
     ck_ok(p2pi_arena_new(&arena));
-    ck_ok(p2pi_channel_open(&channel, spec, 3, arena));
-    p2pi_channel_begin(channel, 0);
+    ck_ok(p2pi_radio_open(&channel, spec, 3, arena));
+    p2pi_radio_begin(channel, 0);
     return channel;
 }
 
@@ -42,17 +42,17 @@ energy(int power)
         size_t size;
         double norm;
     } sums[] = { { 10, 3 }, { 100, 1 }, { 1000, 0.2 } };
-    p2pi_channel *channel = open_channel("awgn:power=50");
+    p2pi_radio *channel = open_channel("awgn:power=50");
     p2pi_loudness l[3];
     double storage[3][2], all = 0;
 
-    p2pi_channel_split(channel, (p2p_power){ power, 1 });
+    p2pi_radio_split(channel, (p2p_power){ power, 1 });
     for (size_t i = 0; i < 3; i++) {
         speak(&l[i], storage[i], sums[i].size, sums[i].norm);
-        p2pi_channel_hear(channel, &l[i]);
+        p2pi_radio_hear(channel, &l[i]);
     }
     for (size_t i = 0; i < 3; i++)
-        all += (double)sums[i].size * pow(p2pi_channel_deviation(channel, &l[i], 0), 2);
+        all += (double)sums[i].size * pow(p2pi_radio_deviation(channel, &l[i], 0), 2);
     p2pi_arena_destroy(&arena);
     return all;
 }
@@ -71,13 +71,13 @@ END_TEST
 START_TEST(noise_has_its_energy)
 {
     static double sum[BIG];
-    p2pi_channel *channel = open_channel("awgn:power=50,sigma=2");
+    p2pi_radio *channel = open_channel("awgn:power=50,sigma=2");
     p2pi_loudness l;
     double storage[2];
 
     speak(&l, storage, BIG, 3);
-    p2pi_channel_hear(channel, &l);
-    p2pi_channel_disturb(channel, &l, 0, (p2p_vec){ sum, BIG, P2P_F64 });
+    p2pi_radio_hear(channel, &l);
+    p2pi_radio_disturb(channel, &l, 0, (p2p_vec){ sum, BIG, P2P_F64 });
     ck_assert_double_eq_tol(pow(p2p_vec_norm2((p2p_view){ sum, BIG, P2P_F64 }), 2) / (BIG * 4 * 9 / 50.0), 1, 0.1);
     p2pi_arena_destroy(&arena);
 }

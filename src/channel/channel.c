@@ -1,15 +1,15 @@
-#include "averager/mail.h"
+#include "channel/channel.h"
 
-#include "averager/mail_method.h"
 #include "base/clock.h"
 #include "base/fail.h"
+#include "channel/channel_method.h"
 #include "node/protocol/components.h"
 #include "node/stepping.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-struct p2pi_mail {
+struct p2pi_channel {
     p2pi_arena *arena;
     p2p_node *node;
     size_t nodes, pages, longest;
@@ -21,12 +21,12 @@ struct p2pi_mail {
     int awaits;          /* the node waits for the pages of `round` */
     uint32_t round;      /* of the open hop */
     uint32_t closed;     /* round of the last closed hop */
-    uint32_t last_heard; /* 1 + the last round with a letter; 0: there was none */
+    uint32_t last_heard; /* 1 + the last round with a message; 0: there was none */
     int is_connected;
 };
 
 static void
-clear_pages(p2pi_mail *self)
+clear_pages(p2pi_channel *self)
 {
     for (size_t k = 0; k < self->pages; k++) {
         self->page[k].is_closed = 0;
@@ -38,7 +38,7 @@ clear_pages(p2pi_mail *self)
 
 /* A tray costs memory only where it is written. */
 static p2p_status
-make_pages(p2pi_mail *self)
+make_pages(p2pi_channel *self)
 {
     for (size_t k = 0; k < self->pages; k++) {
         p2pi_tray *trays = self->page[k].trays = p2pi_arena_array(self->arena, self->nodes, sizeof *trays);
@@ -55,7 +55,7 @@ make_pages(p2pi_mail *self)
 }
 
 static p2p_status
-make_node(p2pi_mail *self, p2p_node_config config, p2p_simulator *simulator)
+make_node(p2pi_channel *self, p2p_node_config config, p2p_simulator *simulator)
 {
     p2p_layer layers[P2PI_PAGES_MAX];
     const p2p_own_loop own = { .size = sizeof own,
@@ -73,24 +73,24 @@ make_node(p2pi_mail *self, p2p_node_config config, p2p_simulator *simulator)
 }
 
 p2p_status
-p2pi_mail_new(p2pi_mail **out, p2p_node_config config, p2p_simulator *simulator, size_t pages, size_t longest)
+p2pi_channel_new(p2pi_channel **out, p2p_node_config config, p2p_simulator *simulator, size_t pages, size_t longest)
 {
-    p2pi_mail *self = *out = malloc(sizeof *self);
+    p2pi_channel *self = *out = malloc(sizeof *self);
     p2p_status st;
 
     if (self == NULL)
-        return p2pi_fail_memory("averager", sizeof *self);
-    *self = (p2pi_mail){
+        return p2pi_fail_memory("channel", sizeof *self);
+    *self = (p2pi_channel){
         .nodes = p2p_swarm_size(config.swarm), .pages = pages, .longest = longest, .is_simulated = simulator != NULL
     };
     if ((st = p2pi_arena_new(&self->arena)) != P2P_OK || (st = make_pages(self)) != P2P_OK ||
         (st = make_node(self, config, simulator)) != P2P_OK)
-        p2pi_mail_destroy(out);
+        p2pi_channel_destroy(out);
     return st;
 }
 
 void
-p2pi_mail_destroy(p2pi_mail **self)
+p2pi_channel_destroy(p2pi_channel **self)
 {
     if (*self == NULL)
         return;
@@ -101,7 +101,7 @@ p2pi_mail_destroy(p2pi_mail **self)
 }
 
 p2p_node *
-p2pi_mail_node(const p2pi_mail *self)
+p2pi_channel_node(const p2pi_channel *self)
 {
     return self->node;
 }
@@ -109,25 +109,25 @@ p2pi_mail_node(const p2pi_mail *self)
 /* ---- sending */
 
 p2pi_writer *
-p2pi_mail_writer(p2pi_mail *self, size_t page, size_t rank)
+p2pi_channel_writer(p2pi_channel *self, size_t page, size_t rank)
 {
     return page < self->unsent ? &self->page[page].trays[rank].writer : NULL;
 }
 
 size_t
-p2pi_mail_next_page(const p2pi_mail *self)
+p2pi_channel_next_page(const p2pi_channel *self)
 {
     return self->awaits && self->unsent > 0 ? self->unsent - 1 : 0;
 }
 
 p2p_status
-p2pi_mail_send_page(p2pi_mail *self)
+p2pi_channel_send_page(p2pi_channel *self)
 {
     return p2p_node_layer(self->node, --self->unsent);
 }
 
 int
-p2pi_mail_has_begun(const p2pi_mail *self)
+p2pi_channel_has_begun(const p2pi_channel *self)
 {
     return self->unsent < self->pages;
 }
@@ -136,17 +136,17 @@ p2pi_mail_has_begun(const p2pi_mail *self)
 
 /* The node makes its engine when the nodes have agreed. */
 static void
-open_hop(p2pi_mail *self, uint32_t round)
+open_hop(p2pi_channel *self, uint32_t round)
 {
     P2PI_TURN(self->node->turns);
 
-    p2pi_mail_method_attach(self->node->driver.machine->engine, self->page);
+    p2pi_channel_method_attach(self->node->driver.machine->engine, self->page);
     self->is_connected = self->awaits = 1;
     self->round = round;
 }
 
 static int
-close_hop(p2pi_mail *self)
+close_hop(p2pi_channel *self)
 {
     P2PI_TURN(self->node->turns);
 
@@ -154,7 +154,7 @@ close_hop(p2pi_mail *self)
         return 0;
     self->closed = self->round;
     for (size_t r = 0; r < self->nodes; r++)
-        if (p2pi_mail_has(self, r))
+        if (p2pi_channel_has(self, r))
             self->last_heard = self->round + 1;
     clear_pages(self);
     return 1;
@@ -162,7 +162,7 @@ close_hop(p2pi_mail *self)
 
 /* A hop is complete before the node asks for the next one, which takes long if no neighbour is left. */
 static p2p_status
-advance(p2pi_mail *self, double seconds, p2pi_mail_state *state, int *is_idle)
+advance(p2pi_channel *self, double seconds, p2pi_channel_state *state, int *is_idle)
 {
     static const double longest_wait = 0.1;
     p2p_event event = { .size = sizeof event };
@@ -173,25 +173,25 @@ advance(p2pi_mail *self, double seconds, p2pi_mail_state *state, int *is_idle)
     st = p2p_node_next(self->node, fmin(seconds, longest_wait), &event);
     *is_idle = st == P2P_ETIMEDOUT && event.end == P2P_END_NONE;
     if (close_hop(self))
-        *state = P2PI_MAIL_CLOSED;
+        *state = P2PI_CHANNEL_CLOSED;
     else if (event.end != P2P_END_NONE)
-        *state = P2PI_MAIL_ENDED;
+        *state = P2PI_CHANNEL_ENDED;
     else if (st == P2P_OK && !self->is_connected)
-        *state = P2PI_MAIL_CONNECTED;
+        *state = P2PI_CHANNEL_CONNECTED;
     if (st == P2P_OK && event.kind == P2P_EVENT_GRADIENT)
         open_hop(self, event.round);
-    return *is_idle || *state == P2PI_MAIL_CLOSED ? P2P_OK : st;
+    return *is_idle || *state == P2PI_CHANNEL_CLOSED ? P2P_OK : st;
 }
 
 p2p_status
-p2pi_mail_wait(p2pi_mail *self, double seconds, p2pi_mail_state *state)
+p2pi_channel_wait(p2pi_channel *self, double seconds, p2pi_channel_state *state)
 {
     const double deadline = p2pi_clock() + seconds;
     p2p_status st;
     int is_idle;
 
-    *state = P2PI_MAIL_WAITS;
-    while ((st = advance(self, seconds, state, &is_idle)) == P2P_OK && *state == P2PI_MAIL_WAITS) {
+    *state = P2PI_CHANNEL_WAITS;
+    while ((st = advance(self, seconds, state, &is_idle)) == P2P_OK && *state == P2PI_CHANNEL_WAITS) {
         seconds = fmax(deadline - p2pi_clock(), 0);
         if (is_idle && (self->is_simulated || seconds == 0))
             break;
@@ -202,7 +202,7 @@ p2pi_mail_wait(p2pi_mail *self, double seconds, p2pi_mail_state *state)
 /* ---- the last closed hop */
 
 int
-p2pi_mail_has(const p2pi_mail *self, size_t rank)
+p2pi_channel_has(const p2pi_channel *self, size_t rank)
 {
     for (size_t k = 0; k < self->pages; k++)
         if (!self->page[k].trays[rank].has_arrived)
@@ -211,7 +211,7 @@ p2pi_mail_has(const p2pi_mail *self, size_t rank)
 }
 
 p2pi_reader
-p2pi_mail_reader(const p2pi_mail *self, size_t page, size_t rank)
+p2pi_channel_reader(const p2pi_channel *self, size_t page, size_t rank)
 {
     const p2pi_tray *tray = &self->page[page].trays[rank];
 
@@ -219,20 +219,20 @@ p2pi_mail_reader(const p2pi_mail *self, size_t page, size_t rank)
 }
 
 uint32_t
-p2pi_mail_round(const p2pi_mail *self)
+p2pi_channel_round(const p2pi_channel *self)
 {
     return self->closed;
 }
 
 int
-p2pi_mail_has_joined(const p2pi_mail *self)
+p2pi_channel_has_joined(const p2pi_channel *self)
 {
     return self->round > 0;
 }
 
 /* A node that leaves after a round sends its bye in the next one. */
 p2pi_others
-p2pi_mail_others(const p2pi_mail *self)
+p2pi_channel_others(const p2pi_channel *self)
 {
     P2PI_TURN(self->node->turns);
     const p2pi_members *members = self->node->driver.machine->members;

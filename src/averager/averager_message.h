@@ -1,5 +1,5 @@
 /*
- * Page 0 of a letter (mail.h) begins with its head. Numbers are little-endian, and the first byte has the kind:
+ * Page 0 of a message (channel.h) begins with its head. Numbers are little-endian, and the first byte has the kind:
  *
  *     vote      nothing at all: the sender has all that it needs
  *     call      kind, task, claim, steps (8), history (8), audience (4), and the note up to the end
@@ -9,23 +9,23 @@
  *
  * The other pages have only records (slices.h).
  */
-#ifndef P2PI_LETTER_H
-#define P2PI_LETTER_H
+#ifndef P2PI_AVERAGER_MESSAGE_H
+#define P2PI_AVERAGER_MESSAGE_H
 
 #include "base/cursor.h"
 
 #include <p2popt/averager.h>
 
-enum { P2PI_LETTER_HEAD_MAX = 33 }; /* bytes, without a note */
+enum { P2PI_MESSAGE_HEAD_MAX = 33 }; /* bytes, without a note */
 
 typedef enum {
-    P2PI_LETTER_VOTE,
-    P2PI_LETTER_CALL,
-    P2PI_LETTER_OPENING,
-    P2PI_LETTER_SLICE,
-    P2PI_LETTER_STATE,
-    P2PI_LETTER_MISSING
-} p2pi_letter_kind;
+    P2PI_MESSAGE_VOTE,
+    P2PI_MESSAGE_CALL,
+    P2PI_MESSAGE_OPENING,
+    P2PI_MESSAGE_SLICE,
+    P2PI_MESSAGE_STATE,
+    P2PI_MESSAGE_MISSING
+} p2pi_message_kind;
 
 /** The right of a state to become that of all nodes. A lower claim is better. */
 typedef enum {
@@ -41,25 +41,25 @@ typedef struct {
 } p2pi_lineage;
 
 typedef struct {
-    p2pi_letter_kind kind;
+    p2pi_message_kind kind;
     p2p_averager_task task; /* call. Opening: P2P_TASK_LAST_STEP, or else P2P_TASK_STEP */
     p2pi_state_claim claim; /* call */
     p2pi_lineage lineage;   /* call, state */
-    uint32_t audience;      /* call: hash of the nodes whose letters the sender has got in the last hop */
+    uint32_t audience;      /* call: hash of the nodes whose messages the sender has got in the last hop */
     uint32_t ticket;        /* opening: hash of the task, the members and the history */
     uint64_t offset, total; /* state */
     const uint8_t *bytes;   /* the note, or those of the state */
     size_t len;
     p2pi_reader records; /* the rest of page 0 */
-} p2pi_letter;
+} p2pi_averager_message;
 
-void p2pi_letter_write(const p2pi_letter *letter, p2pi_writer *out);
-/** The letter borrows the bytes. P2P_EPROTO. */
-p2p_status p2pi_letter_read(p2pi_letter *letter, p2pi_reader in);
+void p2pi_message_write(const p2pi_averager_message *message, p2pi_writer *out);
+/** The message borrows the bytes. P2P_EPROTO. */
+p2p_status p2pi_message_read(p2pi_averager_message *message, p2pi_reader in);
 
 /** Add a number to a hash. It protects against accidents, and not against attacks. */
-uint64_t p2pi_letter_hash(uint64_t hash, uint64_t number);
+uint64_t p2pi_message_hash(uint64_t hash, uint64_t number);
 /** Add a set of nodes. is_in has `nodes` entries. */
-uint64_t p2pi_letter_hash_nodes(uint64_t hash, const uint8_t *is_in, size_t nodes);
+uint64_t p2pi_message_hash_nodes(uint64_t hash, const uint8_t *is_in, size_t nodes);
 
 #endif

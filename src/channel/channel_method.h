@@ -1,14 +1,14 @@
 /*
- * The method of the node of an averager. In each round it sends one message to each neighbour for each entry of x, and
- * keeps the messages that arrive. The bytes belong to the mail (mail.h), and x stays 0.
+ * The method of the node of a channel. In each round it sends one page to each neighbour for each entry of x, and
+ * keeps the pages that arrive. The bytes belong to the channel (channel.h), and x stays 0.
  */
-#ifndef P2PI_MAIL_METHOD_H
-#define P2PI_MAIL_METHOD_H
+#ifndef P2PI_CHANNEL_METHOD_H
+#define P2PI_CHANNEL_METHOD_H
 
 #include "base/cursor.h"
 #include "engine/engine.h"
 
-#define P2PI_MAIL_METHOD "averager"
+#define P2PI_CHANNEL_METHOD "averager"
 
 /** The messages between this node and another one. */
 typedef struct {
@@ -25,8 +25,8 @@ typedef struct {
 } p2pi_page;
 
 /** Register the method, unless that was done. Errors as in p2p_method_register. */
-p2p_status p2pi_mail_method_register(void);
+p2p_status p2pi_channel_method_register(void);
 /** Let an engine of this method use the pages, one for each entry of x. They are borrowed. */
-void p2pi_mail_method_attach(p2pi_engine *engine, p2pi_page *pages);
+void p2pi_channel_method_attach(p2pi_engine *engine, p2pi_page *pages);
 
 #endif

@@ -1,4 +1,4 @@
-#include "averager/mail_method.h"
+#include "channel/channel_method.h"
 
 #include "engine/engine_state.h"
 #include "method/method_tables.h"
@@ -37,7 +37,7 @@ send_page(void *instance, p2p_context *m)
     p2p_status st;
 
     if (self->page == NULL)
-        return p2p_fail(P2P_ENOTSUP, "method \"" P2PI_MAIL_METHOD "\" works only within p2p_averager");
+        return p2p_fail(P2P_ENOTSUP, "method \"" P2PI_CHANNEL_METHOD "\" works only within p2p_averager");
     if ((st = p2pi_hop_use(hop, t, P2PI_TO_ALL)) != P2P_OK)
         return st;
     for (size_t j = 0; j <= group->degree; j++) {
@@ -89,7 +89,7 @@ start(void *instance, p2p_context *m)
     p2p_status st;
 
     if (self->longest == 0)
-        return p2p_fail(P2P_ENOTSUP, "method \"" P2PI_MAIL_METHOD "\" works only within p2p_averager");
+        return p2p_fail(P2P_ENOTSUP, "method \"" P2PI_CHANNEL_METHOD "\" works only within p2p_averager");
     m->separable = P2P_SEPARABLE_BY_LAYERS;
     comm->x->kind = P2PI_STATE_COMMON; /* so that one end of a broken link sits out */
     if ((st = p2pi_hop_open(&comm->hop, &model, comm->arena, &self->transfer)) != P2P_OK)
@@ -109,12 +109,12 @@ static const p2p_option options[] = {
     P2PI_END
 };
 static const p2p_stage stages[] = { { point, send_page, NULL, keep_page } };
-static P2PI_METHOD(averager, courier, transfer, P2PI_MAIL_METHOD, "carries the messages of a p2p_averager", "",
+static P2PI_METHOD(averager, courier, transfer, P2PI_CHANNEL_METHOD, "carries the messages of a p2p_averager", "",
                    options, .traits = P2P_METHOD_AVERAGES, .start = start, .compressor = "identity",
                    P2PI_STAGES(stages));
 
 p2p_status
-p2pi_mail_method_register(void)
+p2pi_channel_method_register(void)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
     static int is_registered;
@@ -128,7 +128,7 @@ p2pi_mail_method_register(void)
 }
 
 void
-p2pi_mail_method_attach(p2pi_engine *engine, p2pi_page *pages)
+p2pi_channel_method_attach(p2pi_engine *engine, p2pi_page *pages)
 {
     const p2pi_parts *parts = &engine->parts;
 

@@ -1,4 +1,4 @@
-#include "collective/channel.h"
+#include "collective/radio.h"
 
 #include "base/fail.h"
 #include "base/spec.h"
@@ -34,7 +34,7 @@ static const p2p_entry entries[CHANNELS] = {
                sizeof(awgn_param) },
 };
 
-struct p2pi_channel {
+struct p2pi_radio {
     awgn_param p;
     p2p_power power;
     uint64_t seed;
@@ -44,23 +44,23 @@ struct p2pi_channel {
 };
 
 const p2p_entry *
-p2pi_channel_entry(size_t i)
+p2pi_radio_entry(size_t i)
 {
     return i < CHANNELS ? &entries[i] : NULL;
 }
 
 p2p_status
-p2pi_channel_spec(const char *text, p2p_spec *out)
+p2pi_radio_spec(const char *text, p2p_spec *out)
 {
     size_t index;
-    const p2p_status st = p2pi_spec_read("channel", p2pi_channel_entry, text, out, &index);
+    const p2p_status st = p2pi_spec_read("channel", p2pi_radio_entry, text, out, &index);
 
     out->traits = st == P2P_OK && index != NONE ? P2P_SPEC_NOISY : 0;
     return st;
 }
 
 p2p_status
-p2pi_channel_open(p2pi_channel **out, const char *spec, uint64_t seed, p2pi_arena *arena)
+p2pi_radio_open(p2pi_radio **out, const char *spec, uint64_t seed, p2pi_arena *arena)
 {
     p2pi_span name, options;
     awgn_param p;
@@ -69,7 +69,7 @@ p2pi_channel_open(p2pi_channel **out, const char *spec, uint64_t seed, p2pi_aren
 
     *out = NULL;
     p2pi_spec_split(p2pi_span_of(spec), &name, &options);
-    if ((st = p2pi_spec_find("channel", name, p2pi_channel_entry, &index)) != P2P_OK ||
+    if ((st = p2pi_spec_find("channel", name, p2pi_radio_entry, &index)) != P2P_OK ||
         (st = p2pi_spec_parse("channel", &entries[index], options, &p)) != P2P_OK || index == NONE)
         return st;
     if ((*out = p2pi_arena_take(arena, sizeof **out)) == NULL)
@@ -81,13 +81,13 @@ p2pi_channel_open(p2pi_channel **out, const char *spec, uint64_t seed, p2pi_aren
 }
 
 void
-p2pi_channel_split(p2pi_channel *self, p2p_power power)
+p2pi_radio_split(p2pi_radio *self, p2p_power power)
 {
     self->power = power;
 }
 
 size_t
-p2pi_channel_blocks(const p2pi_channel *self, size_t columns)
+p2pi_radio_blocks(const p2pi_radio *self, size_t columns)
 {
     return self->power.split == P2P_POWER_COLUMN ? columns : 1;
 }
@@ -95,7 +95,7 @@ p2pi_channel_blocks(const p2pi_channel *self, size_t columns)
 /* ---- a stage */
 
 void
-p2pi_channel_begin(p2pi_channel *self, uint32_t round)
+p2pi_radio_begin(p2pi_radio *self, uint32_t round)
 {
     if (round != self->round)
         self->blocks = 0;
@@ -105,7 +105,7 @@ p2pi_channel_begin(p2pi_channel *self, uint32_t round)
 }
 
 int
-p2pi_channel_has_heard(const p2pi_channel *self)
+p2pi_radio_has_heard(const p2pi_radio *self)
 {
     return self->heard;
 }
@@ -141,7 +141,7 @@ p2pi_loudness_add(p2pi_loudness *l, p2p_view x)
 }
 
 static double
-claim(const p2pi_channel *self, const p2pi_loudness *l)
+claim(const p2pi_radio *self, const p2pi_loudness *l)
 {
     const double norm = l->whole / (double)l->senders;
 
@@ -151,7 +151,7 @@ claim(const p2pi_channel *self, const p2pi_loudness *l)
 }
 
 void
-p2pi_channel_hear(p2pi_channel *self, p2pi_loudness *l)
+p2pi_radio_hear(p2pi_radio *self, p2pi_loudness *l)
 {
     l->weight = claim(self, l);
     l->shares = 0;
@@ -164,7 +164,7 @@ p2pi_channel_hear(p2pi_channel *self, p2pi_loudness *l)
 }
 
 double
-p2pi_channel_deviation(const p2pi_channel *self, const p2pi_loudness *l, size_t block)
+p2pi_radio_deviation(const p2pi_radio *self, const p2pi_loudness *l, size_t block)
 {
     const double norm = self->p.reference == REFERENCE_MAX ? l->largest[block] : l->total[block] / (double)l->senders;
     const double share = l->weight / self->claims * pow(l->total[block], self->power.exponent) / l->shares;
@@ -187,12 +187,12 @@ add_noise(p2p_random *r, double deviation, p2p_vec to)
 
 /* Every block of a round has a number, and by it noise of its own. */
 void
-p2pi_channel_disturb(const p2pi_channel *self, const p2pi_loudness *l, uint32_t receiver, p2p_vec sum)
+p2pi_radio_disturb(const p2pi_radio *self, const p2pi_loudness *l, uint32_t receiver, p2p_vec sum)
 {
     for (size_t b = 0; b < l->blocks; b++) {
         const uint32_t node = (receiver << 16) + l->first + (uint32_t)b;
         p2p_random r = p2p_random_open(self->seed, node, self->round, P2P_STREAM_CHANNEL);
-        const double deviation = p2pi_channel_deviation(self, l, b);
+        const double deviation = p2pi_radio_deviation(self, l, b);
 
         if (deviation > 0)
             add_noise(&r, deviation,
@@ -201,8 +201,8 @@ p2pi_channel_disturb(const p2pi_channel *self, const p2pi_loudness *l, uint32_t 
 }
 
 void
-p2pi_channel_hiss(const p2pi_channel *self, double loudest, uint32_t receiver, uint32_t number, double factor,
-                  p2p_vec sum)
+p2pi_radio_hiss(const p2pi_radio *self, double loudest, uint32_t receiver, uint32_t number, double factor,
+                p2p_vec sum)
 {
     p2p_random r = p2p_random_open(self->seed, (receiver << 16) + number, self->round, P2P_STREAM_CHANNEL);
 
@@ -210,7 +210,7 @@ p2pi_channel_hiss(const p2pi_channel *self, double loudest, uint32_t receiver, u
 }
 
 double
-p2pi_channel_noise(const p2pi_channel *self, size_t dim)
+p2pi_radio_noise(const p2pi_radio *self, size_t dim)
 {
     return (double)dim * self->p.sigma * self->p.sigma / self->p.power;
 }
