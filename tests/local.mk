@@ -58,7 +58,7 @@ libunit_la_CFLAGS = $(AM_CFLAGS) $(CHECK_CFLAGS)
 libunit_la_LIBADD = libdense.la
 unit_cppflags = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/unit
 unit_cflags = $(AM_CFLAGS) $(CHECK_CFLAGS)
-unit_ldadd = libunit.la libcore.la $(CHECK_LIBS)
+unit_ldadd = libunit.la $(core_ldadd) $(CHECK_LIBS)
 
 # Programs in which the library's n-th allocation fails.
 failing_memory_sources = %D%/unit/failing_memory.c %D%/unit/failing_memory.h
@@ -185,21 +185,21 @@ EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt
 # Digests of the messages of every method, for results.sh.
 check_PROGRAMS += message_digests
 message_digests_SOURCES = %D%/message_digests.c
-message_digests_LDADD = libcore.la
+message_digests_LDADD = $(core_ldadd)
 message_digests_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_engine_hear
 EXTRA_DIST += %D%/messages.txt
 
 # Problems that give no constant, for random_problems.py.
 check_PROGRAMS += own_problem
 own_problem_SOURCES = %D%/own/own_problem.c
-own_problem_LDADD = libcore.la
+own_problem_LDADD = $(core_ldadd)
 %D%/own/random_problems.log: own_problem$(EXEEXT)
 EXTRA_DIST += %D%/own/random_problems.py %D%/own/random_trees.py
 
 # Problems with local variables over failing links. python-extras.sh compares the results with scipy.
 check_PROGRAMS += quadratic_swarm
 quadratic_swarm_SOURCES = %D%/local/quadratic_program.c %D%/local/quadratic_program.h %D%/local/quadratic_swarm.c
-quadratic_swarm_LDADD = libcore.la
+quadratic_swarm_LDADD = $(core_ldadd)
 %D%/python-extras.log: quadratic_swarm$(EXEEXT) charge$(EXEEXT) localise$(EXEEXT)
 
 EXTRA_DIST += %D%/regression %D%/study %D%/swarm/fits %D%/swarm/meeting %D%/swarm/sites %D%/wheel

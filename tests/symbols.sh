@@ -1,5 +1,5 @@
 #!/bin/sh
-# The installed library exports only functions of the public headers, each with a version.
+# The installed library exports only functions of the public headers, each with a version. It cannot abort.
 library=$BUILDDIR/.libs/libp2popt.so
 n=0
 check() {
@@ -25,4 +25,11 @@ check "every other symbol is declared in an unstable header" \
 check "p2p_suggest is unstable" "$(grep -c '^p2p_suggest@@P2POPT_UNSTABLE_' symbols.$$)" 1
 check "no stable header and no example includes an unstable one" \
     "$(grep -rl 'include <p2popt/unstable' "$SRCDIR"/include/p2popt.h "$SRCDIR"/include/p2popt/*.h "$SRCDIR/examples")" ""
+imports=$(nm -D --undefined-only "$library" | awk '{ sub(/@.*/, "", $2); print $2 }')
+if echo "$imports" | grep -q '^__asan_'; then
+    check "with sanitizers, a false assertion aborts" "$(echo "$imports" | grep -x abort)" abort
+else
+    check "the library imports malloc, but nothing that ends the program" \
+        "$(echo "$imports" | grep -xE 'malloc|abort|__assert.*|exit|_exit|_Exit')" malloc
+fi
 echo "1..$n"

@@ -1,6 +1,7 @@
 libcore_la_SOURCES += \
 	%D%/arena.c %D%/arena.h \
 	%D%/array.c \
+	%D%/assertion.h \
 	%D%/clock.c %D%/clock.h \
 	%D%/crc32.c %D%/crc32.h \
 	%D%/cursor.h \
@@ -31,6 +32,16 @@ libcore_la_SOURCES += \
 	%D%/numeric/sum.h \
 	%D%/json/json_values.h \
 	%D%/numeric/symmetric.c %D%/numeric/symmetric.h
+
+# libcore.la lacks the handler of a false assertion. A program that uses the internals links $(core_ldadd), and aborts.
+noinst_LTLIBRARIES += libaborts.la
+libaborts_la_SOURCES = %D%/assertion_aborts.c
+core_ldadd = libcore.la libaborts.la
+if SANITIZE
+libp2popt_la_LIBADD += libaborts.la
+else
+libp2popt_la_SOURCES += %D%/assertion_ignored.c
+endif
 
 # The calls beyond POSIX. The library exports none of them, so the programs link their own copy.
 noinst_LTLIBRARIES += libos.la

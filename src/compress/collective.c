@@ -1,11 +1,11 @@
 #include "compress/collective.h"
 
+#include "base/assertion.h"
 #include "base/numeric/flush.h"
 #include "compress/frames/stage_fields.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/pipeline/pipeline.h"
 
-#include <assert.h>
 #include <string.h>
 
 size_t
@@ -131,7 +131,7 @@ void
 p2pi_stage_reduce(const p2pi_stage *stage, p2p_dtype type, size_t from, size_t count, uint8_t *into,
                   const uint8_t *other)
 {
-    assert(stage->largest == 0 || from % 8 == 0);
+    P2PI_ASSERT(stage->largest == 0 || from % 8 == 0);
     for (size_t done = 0; done < count; done += P2PI_CHUNK) {
         size_t n = p2pi_chunk_length(count, done);
         size_t at = (from + done) * p2p_dtype_size(type);

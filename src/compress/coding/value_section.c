@@ -1,6 +1,7 @@
 /* Sizes of the codes from symbol counts, the choice, writing; reading is in value_reader.c. */
 #include "compress/coding/value_section.h"
 
+#include "base/assertion.h"
 #include "compress/coding/huffman_groups.h"
 #include "compress/coding/integer_codes.h"
 #include "compress/coding/law_code.h"
@@ -12,8 +13,6 @@
 #include "compress/kernels/byte_symbols.h"
 #include "compress/kernels/compress_kernels.h"
 #include "compress/kernels/fixed_width.h"
-
-#include <assert.h>
 
 /* A list is counted in parts that fit the nearest cache, by comparing where symbols are few. */
 enum { COUNTED_AT_ONCE = 4096, FEW_SYMBOLS = 8, FEW_BYTES = 32 };
@@ -283,7 +282,7 @@ p2pi_value_choose(p2pi_value_code *out, const p2pi_symbol_counts *c, const uint3
         out->code = code;
         out->bytes = 0; /* nothing compares it */
     } else {
-        assert(code < P2PI_CODE_HUFFMAN || c->counted);
+        P2PI_ASSERT(code < P2PI_CODE_HUFFMAN || c->counted);
         choose_shortest(out, c, symbol, &code, 1, 1);
     }
 }
@@ -357,7 +356,7 @@ p2pi_value_write_bytes(uint8_t *at, const p2pi_symbol_counts *c, const uint8_t *
     p2pi_huffman_encoder e;
     p2pi_bit_writer w;
 
-    assert(code->code == P2PI_CODE_HUFFMAN);
+    P2PI_ASSERT(code->code == P2PI_CODE_HUFFMAN);
     *at++ = P2PI_CODE_HUFFMAN - P2PI_CODE_MODE;
     w = write_lengths(at, alphabet, code->length, &e);
     p2pi_huffman_write_bytes(&e, alphabet, &w, symbol, c->n);

@@ -2,6 +2,7 @@
 #include "runner.h"
 
 Suite *array_suite(void);
+Suite *assertion_suite(void);
 Suite *crc32_suite(void);
 Suite *decimal_suite(void);
 Suite *dense_suite(void);
@@ -19,9 +20,9 @@ Suite *version_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { random_suite(),  spec_suite(),    vector_suite(),    file_suite(), array_suite(),
-                        decimal_suite(), lanczos_suite(), symmetric_suite(), fail_suite(), units_suite(),
-                        version_suite(), os_suite(),      crc32_suite(),     dense_suite() };
+    Suite *suites[] = { random_suite(),  spec_suite(),    vector_suite(),    file_suite(),  array_suite(),
+                        decimal_suite(), lanczos_suite(), symmetric_suite(), fail_suite(),  units_suite(),
+                        version_suite(), os_suite(),      crc32_suite(),     dense_suite(), assertion_suite() };
 
     return run_suites(sizeof suites / sizeof *suites, suites);
 }

@@ -2,6 +2,7 @@ check_PROGRAMS += check_base
 TESTS += check_base
 check_base_SOURCES = \
 	%D%/check_array.c \
+	%D%/check_assertion.c \
 	%D%/check_base.c \
 	%D%/check_crc32.c \
 	%D%/check_decimal.c \
