@@ -114,6 +114,12 @@ p2pi_prox_is_separable(const p2pi_prox *self)
 }
 
 int
+p2pi_prox_is_simplex(const p2pi_prox *self)
+{
+    return self->kind == SIMPLEX;
+}
+
+int
 p2pi_prox_is_bounded(const p2pi_prox *self)
 {
     return self->kind == BOX || self->kind == BALL || self->kind == L1_BALL || self->kind == SIMPLEX;

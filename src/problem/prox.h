@@ -37,6 +37,7 @@ int p2pi_prox_is_regulariser(const p2pi_prox *self);
 int p2pi_prox_allows_bounds(const p2pi_prox *self);
 /** Whether r is a sum over the entries, so that each entry may have its own step size. */
 int p2pi_prox_is_separable(const p2pi_prox *self);
+int p2pi_prox_is_simplex(const p2pi_prox *self);
 /** Whether r is that of a bounded set, which prox_lowest needs. */
 int p2pi_prox_is_bounded(const p2pi_prox *self);
 /** The least g'w over the points w of a bounded set. */

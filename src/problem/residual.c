@@ -2,6 +2,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <stdbool.h>
 
 static const double probe_length = 1e-3;
 static const double shrunk = 1e-3; /* a block below this share of its largest size may tend to 0 */
@@ -54,6 +55,14 @@ is_separable(const p2p_problem *problem, size_t block)
     return problem->user.prox == NULL && (domain->count == 0 || p2pi_prox_is_separable(prox_of(domain, block)));
 }
 
+static bool
+is_simplex(const p2p_problem *problem, size_t block)
+{
+    const p2pi_domain *domain = &problem->domain;
+
+    return problem->user.prox == NULL && domain->count > 0 && p2pi_prox_is_simplex(prox_of(domain, block));
+}
+
 /* By chance, the least S_k of d entries is d times below the others. */
 static double
 margin_of(const p2p_problem *problem)
@@ -64,10 +73,10 @@ margin_of(const p2p_problem *problem)
 size_t
 p2pi_residual_scales(const p2p_problem *problem)
 {
-    if (margin_of(problem) * p2pi_residual_goal(problem) >= 1)
-        return 0;
+    const bool tests_entries = margin_of(problem) * p2pi_residual_goal(problem) < 1;
+
     for (size_t b = 0; b < p2pi_residual_blocks(problem); b++)
-        if (is_separable(problem, b))
+        if (is_simplex(problem, b) || (tests_entries && is_separable(problem, b)))
             return problem->dim;
     return 0;
 }
@@ -150,14 +159,16 @@ p2pi_residual_drop_small(const p2p_problem *problem, p2p_vec x, double share)
 
 /* ---- the probes */
 
+/* On a simplex, the probe for the entries only raises them. The projection then keeps the unused entries at 0. */
 p2p_status
 p2pi_residual_probe(p2p_problem *problem, p2p_view x, int for_entries, p2p_vec y)
 {
     for (size_t b = 0; b < p2pi_residual_blocks(problem); b++) {
         const double size = rms_of(problem, b, x);
+        const double lift = for_entries && is_simplex(problem, b) ? 1.5 : 0;
 
         for (size_t k = offset_of(problem, b), end = offset_of(problem, b + 1); k < end; k++) {
-            const double s = (k % 2 ? -1 : 1) * (1 + sin((double)k * (double)k) / 2), x_k = p2p_vec_get(x, k);
+            const double s = lift + (k % 2 ? -1 : 1) * (1 + sin((double)k * (double)k) / 2), x_k = p2p_vec_get(x, k);
 
             p2p_vec_set(y, k, x_k + probe_length * (for_entries ? x_k : size) * s);
         }
@@ -265,6 +276,32 @@ test_entries(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, p
     }
 }
 
+/* The projection leaves rounding errors in unused entries. */
+static void
+test_duality_gap(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, const p2pi_entry_scale *scales,
+                 p2pi_largest_residual *largest)
+{
+    const size_t from = offset_of(problem, block), end = offset_of(problem, block + 1);
+    const double unused = 8 * precision_of(problem)->roundoff * p2p_vec_norm1(block_of(problem, block, x));
+    double gap = 0, payoffs = 0, r;
+    size_t best = from;
+
+    for (size_t k = from; k < end; k++)
+        if (p2p_vec_get(g, k) < p2p_vec_get(g, best))
+            best = k;
+    for (size_t k = from; k < end; k++) {
+        const double x_k = p2p_vec_get(x, k);
+
+        if (x_k <= unused)
+            continue;
+        gap += x_k * (p2p_vec_get(g, k) - p2p_vec_get(g, best));
+        payoffs += ldexp(x_k, scales[k]);
+    }
+    r = gap > 0 ? pow(fmin(1, gap / payoffs), 2) : 0;
+    if (r > largest->value)
+        *largest = (p2pi_largest_residual){ r, block, best };
+}
+
 p2p_status
 p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_sums *sums,
                  const p2pi_entry_scale *scales, double weight, p2p_vec work, p2pi_residual *out)
@@ -298,6 +335,8 @@ p2pi_residual_at(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_block_
             out->of_blocks = (p2pi_largest_residual){ moved, b, 0 };
         if (scales != NULL && size == own && is_separable(problem, b))
             test_entries(problem, b, x, g, p2p_view_of(work), step, slope, scales, &out->of_entries);
+        if (scales != NULL && is_simplex(problem, b))
+            test_duality_gap(problem, b, x, g, scales, &out->of_entries);
     }
     return P2P_OK;
 }

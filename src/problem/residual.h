@@ -15,6 +15,10 @@
  *     S_k = largest |F_ik(x)| + |F_ik(P(x + 0.001 x s)) - F_ik(x)| / 0.001     of the nodes, rounded up to a power of 2
  *     r_k = min(1, |x - P(x - (X / G) F(x))|_k (G / X) / S_k) / (30 d)        if P acts on each entry by itself
  *
+ * On a simplex, one large payoff that is not in use can hide the others. The entry with the least F_k therefore gets
+ *
+ *     r_k = min(1, sum_j x_j (F_j - F_k) / sum_j x_j S_j)^2                   the duality gap over the payoffs in use
+ *
  * Sources: the natural residual is from Facchinei, Pang, Finite-Dimensional Variational Inequalities, 2003, 1.5.
  * 30 d r_k estimates the componentwise backward error of Oettli, Prager, Numer. Math. 6, 1964.
  */
