@@ -124,7 +124,8 @@ typedef struct {
     double dual_gain;
     /**
      * Set by start: the method tests trial points, and rejects bad ones. The engine then passes on a gradient that is not
-     * finite, and a long step of x is no sign of divergence.
+     * finite, and a long step of x is no sign of divergence. A point function may also set or clear it. This
+     * decides only about the gradient.
      */
     int explores;
 } p2p_context;

@@ -18,6 +18,7 @@
 
 #include <p2popt/aggregator.h>
 #include <p2popt/pace.h>
+#include <stdbool.h>
 
 typedef struct p2pi_engine p2pi_engine;
 
@@ -84,6 +85,8 @@ void p2pi_engine_round(p2pi_engine *self, uint32_t round);
 p2p_status p2pi_engine_next(p2pi_engine *self, p2pi_task *task);
 /** Returns 0 if p2pi_engine_next would return P2PI_TASK_TIME again: a gradient or a filter is not ready. */
 int p2pi_engine_ready(const p2pi_engine *self);
+/** Returns true if the method accepts that the next gradient is not finite. */
+bool p2pi_engine_explores(const p2pi_engine *self);
 /** Report that a layer of the gradient is final. SIZE_MAX: all layers. */
 void p2pi_engine_gradient(p2pi_engine *self, size_t layer);
 /** With config.paced: returns 1 if a local step waits for p2pi_engine_end_step. */

@@ -361,6 +361,12 @@ p2pi_engine_gradient(p2pi_engine *self, size_t layer)
     p2pi_gradients_report(&self->gradients, layer);
 }
 
+bool
+p2pi_engine_explores(const p2pi_engine *self)
+{
+    return p2pi_first_part(self)->context.explores != 0;
+}
+
 int
 p2pi_engine_ready(const p2pi_engine *self)
 {

@@ -48,12 +48,25 @@ lengthen(p2pi_first_step *self, double moved, double changed, double slope, doub
     return self->step * fmax(1, slope) < longest ? 1 : end_with(self, 0);
 }
 
+/* The trial has left the domain of f. */
+static int
+shorten(p2pi_first_step *self)
+{
+    self->high = self->step;
+    if (self->high < 1.05 * self->low || self->low == 0)
+        return end_with(self, self->low / 2);
+    self->step = sqrt(self->low * self->high);
+    return 1;
+}
+
 int
 p2pi_first_step_next(p2pi_first_step *self, p2p_view x_0, p2p_view g_0, p2p_view x, p2p_view g)
 {
     const double moved = p2pi_resolved_distance(x_0, x, 256), slope = p2p_vec_norm2(g_0);
     const double changed = moved > 0 ? p2pi_resolved_distance(g_0, g, 4) : 0, before = self->curvature;
 
+    if (p2p_vec_first_nonfinite(g) < g.dim)
+        return shorten(self);
     if (self->trials++ == 0 && (self->random = p2p_vec_distance(g_0, g) > 1e-3 * slope))
         return end_with(self, 0);
     self->speed = fmax(self->speed, moved / self->step);

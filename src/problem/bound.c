@@ -95,8 +95,12 @@ p2pi_evidence_of(p2p_problem *problem, p2p_view x, p2p_view own, p2p_view g, p2p
     }
     if ((st = p2p_problem_constants(problem, &out->smoothness, &out->convexity)) != P2P_OK)
         return st;
-    out->value = value_at(problem, x);
     out->rounding = rounding_of(g);
+    if (!isfinite(out->rounding)) {
+        out->rounding = INFINITY;
+        return P2P_OK;
+    }
+    out->value = value_at(problem, x);
     if (out->convexity == 0) {
         st = p2pi_convexity_near(problem, &x, out->smoothness / problem->weight, &out->convexity, &out->radius);
         out->convexity *= problem->weight;

@@ -19,8 +19,8 @@ typedef struct {
     double value;                 /* sum of f_i(x) + w_i psi(x); NaN: the problem has no value */
     double smoothness, convexity; /* sums of L_i and of mu_i */
     double radius;                /* of the ball around x in which all mu_i hold */
-    double rounding;              /* bound on the norm of the rounding error of the sum */
-    double spread;                /* consensus: sum of |x_i - x|^2 */
+    double rounding; /* bound on the norm of the rounding error of the sum; infinite if a term is not finite */
+    double spread;   /* consensus: sum of |x_i - x|^2 */
 } p2pi_evidence;
 
 typedef struct {

@@ -128,7 +128,7 @@ p2p_problem_prox(p2p_problem *self, double step, p2p_vec x)
     if (st != P2P_OK)
         return st;
     if (self->vt == NULL && self->user.prox != NULL)
-        return P2PI_CALL_USER(self, prox, step, x);
+        return self->muted ? P2P_OK : P2PI_CALL_USER(self, prox, step, x);
     p2pi_domain_apply(&self->domain, step, x);
     return P2P_OK;
 }

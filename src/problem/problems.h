@@ -77,7 +77,7 @@ struct p2p_problem {
     unsigned other_owners;
     p2pi_domain domain;
     p2pi_regression regression;
-    int muted; /* a rehearsal must not call the program, so its Hessian counts as the identity */
+    int muted; /* a rehearsal must not call the program, so its Hessian and its prox count as the identity */
     p2p_dtype type;
     const p2p_data *data;
     size_t node, nodes;

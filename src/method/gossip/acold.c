@@ -15,7 +15,9 @@
  *
  * If L or mu is unknown, the nodes measure it (measured_step.h, measured_mu.h), so each has its own step and theta. An edge
  * then has the smaller theta / step of its ends, so that its duals cancel. The message has prox_{step r}(y_i) instead of
- * y_i, so that equal messages imply equal iterates. v_i is projected on the set, outside of which f may have no gradient.
+ * y_i, so that equal messages imply equal iterates.
+ *
+ * v_i is projected on the set, outside of which f may have no gradient.
  *
  * The method has no proof of convergence. Its constants come from a linear analysis with equal Hessians, and from
  * experiments.
@@ -41,10 +43,11 @@ typedef struct {
     p2pi_safeguard safeguard;
     p2pi_measured_step step;
     p2pi_measured_mu measured_mu;
-    p2p_vec spare, work; /* scratch; no data: the method measures nothing, or has no prox */
-    double tau, theta;   /* of this round */
-    double lead;         /* gossip times the least spectral gap that a failure can leave */
-    double pull;         /* dual times the spectral gap */
+    p2p_vec work;      /* scratch; no data: there is no prox */
+    p2p_vec spare;     /* scratch; no data: there is no prox, or the method measures nothing */
+    double tau, theta; /* of this round */
+    double lead;       /* gossip times the least spectral gap that a failure can leave */
+    double pull;       /* dual times the spectral gap */
 } acold;
 
 /* ---- a round */
@@ -74,15 +77,6 @@ momentum_of(double tau)
     return (1 - tau) / (1 + tau);
 }
 
-static p2p_view
-at_v(void *instance, p2p_context *m)
-{
-    const acold *self = instance;
-
-    p2p_vec_combine(self->v, 1, p2p_view_of(m->x), 1, p2p_view_of(self->p));
-    return p2p_view_of(self->v);
-}
-
 /*
  * end = prox(x + move), where end may be x. The move gets the change that the prox makes, but not the rounding error of the
  * sum. `work` is overwritten.
@@ -101,6 +95,20 @@ advance(p2p_context *m, double step, p2p_vec move, p2p_vec end, p2p_vec work)
     return P2P_OK;
 }
 
+/* A prox that fails here fails again in this round, which reports it. */
+static p2p_view
+at_v(void *instance, p2p_context *m)
+{
+    const acold *self = instance;
+
+    p2pi_measured_step_ask(&self->step, m);
+    if (self->work.data != NULL)
+        (void)advance(m, 0, self->p, self->v, self->work);
+    else
+        p2p_vec_combine(self->v, 1, p2p_view_of(m->x), 1, p2p_view_of(self->p));
+    return p2p_view_of(self->v);
+}
+
 static p2p_status
 choose_step_and_friction(acold *self, p2p_context *m)
 {
@@ -108,6 +116,10 @@ choose_step_and_friction(acold *self, p2p_context *m)
 
     if (st != P2P_OK)
         return st;
+    if (self->step.steps_back > 0) {
+        p2p_vec_zero(self->p);
+        p2p_vec_copy(self->v, p2p_view_of(m->x));
+    }
     if (self->mu == 0)
         p2pi_measured_mu_update(&self->measured_mu, m, p2p_view_of(self->v), friction(self, m), self->pull);
     self->tau = friction(self, m);
@@ -169,7 +181,7 @@ update(void *instance, p2p_context *m)
     if (!p2pi_step_is_measured(&self->step))
         p2pi_safeguard_watch(&self->safeguard, m, move, p2p_view_of(self->p), p2p_duals_sum(m, self->d), tau);
     p2p_vec_combine(self->p, momentum_of(tau), move, 0, move);
-    return self->spare.data != NULL ? advance(m, 0, self->p, self->spare, self->work) : P2P_OK;
+    return P2P_OK;
 }
 
 /* ---- automatic parameters */
@@ -240,16 +252,17 @@ start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
         (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) || strcmp(self->common.prox.s, "none") != 0;
     p2p_status st = p2pi_measured_step_start(&self->step, m, &self->common, 1, 4.0 / 3);
 
+    if (st == P2P_OK && has_prox)
+        st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->work);
     if (st != P2P_OK || !measures(self)) {
         m->separable = P2P_SEPARABLE_BY_ENTRIES;
         return st;
     }
     e->flags = P2P_WEIGHTED;
     e->tags = p2pi_step_is_measured(&self->step) ? TAGS : TAG_STEP;
-    if ((self->mu == 0 && (st = p2pi_measured_mu_start(&self->measured_mu, m)) != P2P_OK) || !has_prox ||
-        (st = p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->spare)) != P2P_OK)
+    if (self->mu == 0 && (st = p2pi_measured_mu_start(&self->measured_mu, m)) != P2P_OK)
         return st;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->work);
+    return has_prox ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->spare) : P2P_OK;
 }
 
 static p2p_status

@@ -7,8 +7,9 @@
  *     d_i <- d_i + (dual / step) s_i              by default, dual = gossip for unbiased C
  *     x_i <- prox_{step r}(y_i - gossip s_i)
  *
- * Dyna-COLD compresses in a shrinking range: C = scale_k Q(. / scale_k), with scale_{k+1} = decay scale_k. If mu or L
- * is unknown, so is a good decay. Each message then has the least range that holds y_j - e_j.
+ * Dyna-COLD compresses in a shrinking range: C = scale_k Q(. / scale_k). Each message has the least range that holds
+ * y_j - e_j. The options decay and scale select the rule of the paper, scale_{k+1} = decay scale_k. Its decay comes from
+ * mu, which is often far too pessimistic.
  *
  * If L is unknown, each node measures its own step size (measured_step.h). It then sends prox_{step r}(y_j) instead of y_j,
  * as PDFP does (Chen, Huang, Zhang, Inverse Problems 29(2), 2013), and an edge has the larger step size of its ends.
@@ -32,6 +33,15 @@ typedef struct {
 } cold;
 
 /* ---- a round */
+
+static p2p_view
+at_x(void *instance, p2p_context *m)
+{
+    const cold *self = instance;
+
+    p2pi_measured_step_ask(&self->step, m);
+    return p2p_view_of(m->x);
+}
 
 static p2p_status
 send_after_prox(const cold *self, p2p_context *m)
@@ -205,7 +215,7 @@ dyna_cold_start(void *instance, p2p_context *m)
         return st;
     p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? 0.1 : self->gossip);
     p2pi_if_auto(&self->gossip, fmax(0.2, self->dual));
-    if (p2p_is_auto(self->decay) && p2p_is_auto(self->scale) && !m->setting->robust && !knows_rate(self, m))
+    if (p2p_is_auto(self->decay) && p2p_is_auto(self->scale) && !m->setting->robust)
         return start(self, m, P2P_OWN_RANGE);
     return start_with_decay(self, m);
 }
@@ -214,9 +224,10 @@ static p2p_view
 initial_point(void *instance, p2p_context *m)
 {
     cold *self = instance;
+    const p2p_view point = p2pi_measured_step_point(&self->step, m);
 
     if (p2pi_step_is_measured(&self->step) || !self->measures_scale)
-        return p2pi_measured_step_point(&self->step, m);
+        return point;
     m->draw = P2P_ALL_SAMPLES;
     return p2p_view_of(m->x);
 }
@@ -226,19 +237,21 @@ static void
 initial(void *instance, p2p_context *m)
 {
     cold *self = instance;
+    p2p_view g = p2p_view_of(m->g);
     double step = m->step;
 
     if (p2pi_step_is_measured(&self->step)) {
         p2pi_measured_step_initial(&self->step, m);
         step = 10 * self->step.first.step;
+        g = p2p_view_of(self->step.g);
     }
     if (self->measures_scale)
-        self->scale = 2 * fmax(p2p_vec_norminf(p2p_view_of(m->x)), step * p2p_vec_norminf(p2p_view_of(m->g)));
+        self->scale = 2 * fmax(p2p_vec_norminf(p2p_view_of(m->x)), step * p2p_vec_norminf(g));
 }
 
 /* ---- the tables */
 
-static const p2p_stage stages[] = { { p2pi_at_x, send_y, NULL, update_d_and_x } };
+static const p2p_stage stages[] = { { at_x, send_y, NULL, update_d_and_x } };
 
 #define STEP(limit) P2PI_OPTION_STEP("step size, below " limit)
 #define GAINS P2PI_OPTIONS_GAINS(cold)

@@ -2,6 +2,8 @@
 
 #include <math.h>
 
+enum { STEPS_BACK_MAX = 20 }; /* in a row. The step size has then fallen by a factor of 1e12 */
+
 /* ---- a round */
 
 /*
@@ -34,21 +36,55 @@ first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
     return self->first.curvature > 0 ? fmin(self->factor / self->first.curvature, 1e30) : 0;
 }
 
+/* x and g are private, so no other node needs to know. */
+static double
+step_back(p2pi_measured_step *self, p2p_context *m)
+{
+    self->steps_back++;
+    p2p_vec_copy(m->x, p2p_view_of(self->x));
+    p2p_vec_copy(m->g, p2p_view_of(self->g));
+    return self->least / 4;
+}
+
+static double
+step_forward(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
+{
+    self->steps_back = 0;
+    if (!self->begun)
+        return first_step(self, m, x);
+    return self->least > 0 ? next_step(self, m, x) : 0;
+}
+
+static bool
+measures_now(const p2pi_measured_step *self)
+{
+    return p2pi_step_is_measured(self) &&
+           p2p_is_auto(self->options->step); /* the program may set it during the run */
+}
+
+void
+p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m)
+{
+    m->explores = measures_now(self) && self->begun && self->steps_back < STEPS_BACK_MAX;
+}
+
 p2p_status
 p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x)
 {
-    if (!p2pi_step_is_measured(self) || !p2p_is_auto(self->options->step)) /* the program may set it during the run */
+    if (!measures_now(self)) {
+        self->steps_back = 0;
         return P2P_OK;
+    }
     if (self->first.random)
         return p2p_fail(
             P2P_EINVAL,
             "method \"%s\": step=auto cannot measure the smoothness constant L, because two gradients at one "
             "point differ, as with minibatches; give L, or a step, as step=0.1",
             m->setting->method);
-    if (!self->begun)
-        m->step = first_step(self, m, x);
+    if (m->explores && p2p_vec_first_nonfinite(p2p_view_of(m->g)) < m->g.dim)
+        m->step = step_back(self, m);
     else
-        m->step = self->least > 0 ? next_step(self, m, x) : 0;
+        m->step = step_forward(self, m, x);
     return P2P_OK;
 }
 
@@ -99,20 +135,25 @@ p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_met
     if ((st = p2p_number(m, "least-step", P2P_OWN, &self->least)) != P2P_OK ||
         (st = p2p_number(m, "largest-step", P2P_OWN, &self->largest)) != P2P_OK ||
         (st = p2p_number(m, "measures-step", P2P_OWN, &self->begun)) != P2P_OK ||
+        (st = p2p_number(m, "steps-back", P2P_OWN, &self->steps_back)) != P2P_OK ||
         (st = p2p_vector(m, "last-point", P2P_OWN, 0, &self->x)) != P2P_OK ||
         (st = p2p_vector(m, "last-gradient", P2P_OWN, 0, &self->g)) != P2P_OK)
         return st;
     return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->trial);
 }
 
-/* A prox that fails during the search fails again in the first round, which reports it. */
+/* f may have no gradient outside its set. A prox that fails during the search fails again in the first round, which reports it. */
 p2p_view
 p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m)
 {
     const double step = self->first.step;
 
+    if (!self->is_projected)
+        (void)p2p_prox(m, 0, m->x);
+    self->is_projected = true;
     if (!p2pi_step_is_measured(self))
         return p2p_nothing;
+    m->explores = step > 0;
     if (step == 0)
         return p2p_view_of(m->x);
     m->draw = self->first.trials == 0;
@@ -121,7 +162,6 @@ p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m)
     return p2p_view_of(self->trial);
 }
 
-/* The search needs x_0 within the set, so it may begin again at the projection. */
 void
 p2pi_measured_step_initial(p2pi_measured_step *self, p2p_context *m)
 {
@@ -134,8 +174,6 @@ p2pi_measured_step_initial(p2pi_measured_step *self, p2p_context *m)
         return;
     }
     p2p_vec_copy(self->g, g);
-    p2p_vec_copy(self->trial, x);
-    if (self->is_projected++ || p2p_prox(m, 0, m->x) != P2P_OK || p2p_vec_distance(x, trial) == 0)
-        p2pi_first_step_begin(&self->first);
+    p2pi_first_step_begin(&self->first);
     m->again = 1;
 }

@@ -34,6 +34,12 @@ p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance)
     return fmin(limit_of(self), isnan(tolerance) ? p2pi_residual_goal(self->problem) : tolerance);
 }
 
+bool
+p2pi_check_sums_are_finite(const p2pi_check_sums *self)
+{
+    return isfinite(self->evidence->rounding);
+}
+
 void
 p2pi_check_sums_begin(p2pi_check_sums *self)
 {
@@ -65,17 +71,21 @@ needs_probe(const p2pi_check_sums *self, const p2pi_evidence *own)
     return is_game(self) || own->convexity == 0 || isfinite(own->radius);
 }
 
+/* A gradient that is not finite counts as 0. The node still takes its other gradients, to stay in step with the others. */
 static p2p_status
 take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *next)
 {
     p2pi_evidence own;
-    p2p_status st = p2pi_problem_check_grad(self->problem, p2p_view_of(self->point), g);
+    const p2p_status st = p2pi_evidence_of(self->problem, p2p_view_of(self->point), iterate, g, &own);
 
-    if (st != P2P_OK || (st = p2pi_evidence_of(self->problem, p2p_view_of(self->point), iterate, g, &own)) != P2P_OK)
+    if (st != P2P_OK)
         return st;
-    p2p_vec_copy(self->own, g);
+    if (isfinite(own.rounding))
+        p2p_vec_copy(self->own, g);
+    else
+        p2p_vec_zero(self->own);
     p2pi_evidence_add(self->evidence, &own, p2p_view_of(self->sum));
-    p2p_vec_axpy(self->sum, 1, g);
+    p2p_vec_axpy(self->sum, 1, p2p_view_of(self->own));
     self->needs_scales = p2pi_check_sums_scales(self, &own) > 0;
     *next = needs_probe(self, &own) ? P2PI_NEEDS_PROBE : P2PI_NEEDS_NOTHING;
     return P2P_OK;
@@ -102,7 +112,7 @@ p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
     } else if (self->need == P2PI_NEEDS_SCALES)
         p2pi_residual_raise(p2p_view_of(self->own), g, self->scales);
     else {
-        self->is_random = differs(p2p_view_of(self->own), g);
+        self->is_random = p2pi_check_sums_are_finite(self) && differs(p2p_view_of(self->own), g);
         self->must_repeat = 0;
     }
     self->need = next == P2PI_NEEDS_NOTHING && self->must_repeat ? P2PI_NEEDS_REPEAT : next;

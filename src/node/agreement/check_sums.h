@@ -13,6 +13,7 @@
 #include "problem/residual.h"
 
 #include <p2popt/verdict.h>
+#include <stdbool.h>
 
 typedef enum {
     P2PI_NEEDS_NOTHING,
@@ -56,6 +57,8 @@ p2p_status p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out);
 /** Take that gradient. iterate: of this node. Errors of the problem. */
 p2p_status p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate);
 
+/** Returns false if some node has no finite gradient at the point. The sums then give no figure. */
+bool p2pi_check_sums_are_finite(const p2pi_check_sums *self);
 /**
  * Evaluate complete sums, and overwrite them. `applied` is the figure to which the tolerance applies. If this is a bound
  * that does not hold yet, `found` has the residual. If the blocks meet the tolerance and an entry does not, `found` has

@@ -496,8 +496,15 @@ gives_up(const p2pi_optimality *self, double delay)
             round * (1 + hops / (double)self->s->hops) >= (double)self->node->values->rounds);
 }
 
+/* The point of this check says nothing about the run. */
+static void
+discard(p2pi_optimality *self, uint64_t now, double delay)
+{
+    lead_without_result(self, now, gives_up(self, delay) ? 0 : delay);
+}
+
 static p2p_status
-conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
+judge(p2pi_optimality *self, uint64_t now, uint64_t bits)
 {
     state *s = self->s;
     p2pi_bound b;
@@ -522,8 +529,8 @@ conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
         lead_without_result(self, now, delay);
         return st;
     }
-    if (s->is_trial && !met) { /* the figure of a changed point says nothing about the run */
-        lead_without_result(self, now, gives_up(self, delay) ? 0 : delay);
+    if (s->is_trial && !met) {
+        discard(self, now, delay);
         return P2P_OK;
     }
     if (met)
@@ -532,6 +539,15 @@ conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
     if (!met && gives_up(self, delay))
         flags = LAST;
     lead(self, now, b.error <= b.limit ? b.error : NAN, found, flags, delay);
+    return P2P_OK;
+}
+
+static p2p_status
+conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
+{
+    if (p2pi_check_sums_are_finite(&self->sums))
+        return judge(self, now, bits);
+    discard(self, now, delay_of(self, bits));
     return P2P_OK;
 }
 

@@ -166,8 +166,7 @@ p2pi_machine_checks(const p2pi_machine *self)
 int
 p2pi_machine_tests_gradient(const p2pi_machine *self)
 {
-    return p2pi_machine_checks(self) ||
-           (self->node.phase == P2PI_RUNNING && p2pi_engine_traits_of(self->engine)->explores);
+    return p2pi_machine_checks(self) || (self->node.phase == P2PI_RUNNING && p2pi_engine_explores(self->engine));
 }
 
 /* ---- the evidence */

@@ -122,15 +122,17 @@ START_TEST(automatic_values_are_those_of_the_rules)
     ck_assert_double_eq_tol(shown_gossip, gossip, 1e-15);
     ck_assert_double_eq_tol(shown_dual, dual, 1e-15);
 
-    ck_ok(trial_start(&t, "dyna-cold", "binary"));
+    ck_ok(trial_start(&t, "dyna-cold:scale=1", "binary"));
     double decay, scale, largest = 0;
     ck_assert_int_eq(sscanf(p2pi_engine_parameters(t.swarm.engines[5]),
-                            "dyna-cold:step=%lf,gossip=%lf,dual=%lf,decay=%lf,scale=%lf", &step, &shown_gossip,
-                            &shown_dual, &decay, &scale),
-                     5);
+                            "dyna-cold:step=%lf,gossip=%lf,dual=%lf,decay=%lf", &step, &shown_gossip, &shown_dual,
+                            &decay),
+                     4);
     ck_assert_double_eq_tol(step, 1 / L, 1e-15);
     ck_assert(shown_gossip == 0.2 && shown_dual == 0.1);
     ck_assert_double_eq_tol(decay, 1 - 0.7 * fmin(fmin(mu / L, 0.1 * g), 0.1), 1e-15);
+    ck_ok(trial_start(&t, "dyna-cold:decay=0.99", "binary"));
+    ck_assert_int_eq(sscanf(strstr(p2pi_engine_parameters(t.swarm.engines[5]), "scale="), "scale=%lf", &scale), 1);
     for (size_t i = 0; i < t.n; i++)
         for (size_t k = 0; k < t.d; k++)
             largest = fmax(largest, fabs(t.linear[i][k]) / L);
