@@ -545,7 +545,7 @@ judge(p2pi_optimality *self, uint64_t now, uint64_t bits)
 static p2p_status
 conclude(p2pi_optimality *self, uint64_t now, uint64_t bits)
 {
-    if (p2pi_check_sums_are_finite(&self->sums))
+    if (self->local.x.dim > 0 || p2pi_check_sums_are_finite(&self->sums))
         return judge(self, now, bits);
     discard(self, now, delay_of(self, bits));
     return P2P_OK;

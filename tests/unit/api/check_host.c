@@ -94,7 +94,7 @@ check_no_gradient_yet(void *user, uint32_t round)
 
 START_TEST(gradients_are_computed_only_in_rounds)
 {
-    static const char *const methods[] = { "cold", "gt", "dyna-cold" };
+    static const char *const methods[] = { "cold", "gt", "dyna-cold:decay=0.99" };
 
     DESCRIBE("method", methods[_i], "rounds", "10");
     programs->config.on_round = check_no_gradient_yet;
