@@ -82,6 +82,9 @@ accept_segment(p2pi_transfer *transfer, size_t member, p2pi_message message)
     if (frame ? message.len < P2PI_FRAME_HEAD || message.len > s.bytes : message.len != s.bytes)
         return p2p_fail(P2P_EPROTO, "all-reduce: %zu bytes: expected %s%zu", message.len,
                         frame ? "a frame of at most " : "", s.bytes);
+    if (frame && p2pi_frame_head_length(message.bytes) > message.len) /* put_segment trusts this length */
+        return p2p_fail(P2P_EPROTO, "all-reduce: a frame that claims %zu bytes: expected at most its %zu",
+                        p2pi_frame_head_length(message.bytes), message.len);
     if (phase->largest > 0 || frame ||
         (bad = p2pi_reals_first_bad(p2pi_real_of(type), message.bytes, s.count, type)) >= s.count)
         return P2P_OK;

@@ -1,6 +1,8 @@
 /* All-reduces: equal replicas, the same bits over a star and a complete graph, and nobody left out. */
 #include "trial.h"
 
+#include "compress/frames/frame_head.h"
+
 #include <stdio.h>
 
 static trial t;
@@ -230,6 +232,27 @@ START_TEST(bad_parts_are_refused)
 }
 END_TEST
 
+/* The root of a star forwards the frame of the leader, with the length that the frame states. */
+START_TEST(a_frame_with_a_false_length_is_refused)
+{
+    enum { LEADER = 1 };
+    uint8_t forged[256];
+
+    trial_open(&t, "star", 4, "quadratic:dim=20", P2P_F64, 3);
+    ck_ok(trial_start(&t, "allreduce:step=0.01", "clt:k=4"));
+    ck_ok(lockstep_begin(&t.swarm, 0, LEADER));
+    ck_ok(lockstep_begin(&t.swarm, LEADER, LEADER));
+    const p2pi_message frame = t.swarm.sent[LEADER].message[0];
+
+    ck_assert(P2PI_FRAME_HEAD <= frame.len && frame.len <= sizeof forged);
+    memcpy(forged, frame.bytes, frame.len);
+    forged[P2PI_FRAME_HEAD - 2] = 1; /* 65536 bytes more */
+    ck_fails(lockstep_hand(t.swarm.engines[0], LEADER - 1, 0, forged, frame.len), P2P_EPROTO, "a frame that claims");
+    ck_ok(lockstep_hand(t.swarm.engines[0], LEADER - 1, 0, frame.bytes, frame.len));
+    trial_close(&t);
+}
+END_TEST
+
 Suite *
 allreduce_suite(void)
 {
@@ -247,6 +270,7 @@ allreduce_suite(void)
     tcase_add_loop_test(tc, compressors_go_on_without_a_worker, 0, 3);
     tcase_add_loop_test(tc, what_does_not_add_is_refused, 0, 5);
     tcase_add_test(tc, bad_parts_are_refused);
+    tcase_add_test(tc, a_frame_with_a_false_length_is_refused);
     suite_add_tcase(suite, tc);
     return suite;
 }
