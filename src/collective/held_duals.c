@@ -1,5 +1,6 @@
 #include "collective/held_duals.h"
 
+#include "base/assertion.h"
 #include "collective/gossip_kernels.h"
 #include "collective/route.h"
 
@@ -44,12 +45,14 @@ p2pi_hold_begin(p2pi_comm *comm, size_t neighbour)
 {
     p2pi_hold *hold = &comm->group.member[neighbour].hold;
 
+    P2PI_ASSERT(comm->group.member[neighbour].alive); /* the edge fails now */
     *hold = (p2pi_hold){ .version = hold->unknown ? RELEASED : FAILED + comm->group.round, .unknown = hold->unknown };
 }
 
 void
 p2pi_hold_release(p2pi_comm *comm, size_t neighbour)
 {
+    P2PI_ASSERT(!comm->group.member[neighbour].alive); /* both ends of a live edge have opposite vectors */
     comm->group.member[neighbour].hold = (p2pi_hold){ .version = RELEASED };
     for (const p2pi_state *s = comm->states.first; s != NULL; s = s->next)
         if (p2pi_is_held(comm, s)) {

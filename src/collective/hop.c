@@ -1,5 +1,7 @@
 #include "collective/hop.h"
 
+#include "base/assertion.h"
+
 p2p_status
 p2pi_hop_open(p2pi_hop *self, const p2pi_transfer *model, p2pi_arena *arena, p2pi_transfer **out)
 {
@@ -45,6 +47,7 @@ p2pi_hop_use(p2pi_hop *self, p2pi_transfer *transfer, p2pi_direction direction)
     if (transfer->flags & P2PI_LOCAL)
         transfer->out = transfer->buffer;
     else if (transfer->out == NULL) {
+        P2PI_ASSERT(self->count < self->transfers);
         transfer->out = transfer->placed != NULL ? transfer->placed : transfer->buffer;
         self->sent[self->count++] = transfer;
     }
@@ -77,6 +80,8 @@ p2pi_hop_hear(p2pi_hop *self, size_t neighbour, size_t number, p2pi_message mess
     const int expected = p2pi_group_hears(self->group, neighbour);
     p2p_status st = P2P_OK;
 
+    P2PI_ASSERT(neighbour < self->group->degree && number < self->count);
+    P2PI_ASSERT(t->out != NULL); /* this node has sent its own message of the transfer */
     if (!self->group->member[neighbour].alive)
         return P2P_OK;
     if (t->message[neighbour].bytes != NULL)

@@ -1,5 +1,6 @@
 #include "collective/resync.h"
 
+#include "base/assertion.h"
 #include "collective/gossip_kernels.h"
 #include "collective/held_duals.h"
 #include "collective/route.h"
@@ -16,6 +17,7 @@ tell_compact_route(const p2pi_comm *comm)
 void
 p2pi_resync_drop(p2pi_comm *comm, size_t neighbour)
 {
+    P2PI_ASSERT(neighbour < comm->group.degree);
     if (comm->group.member[neighbour].alive) {
         p2pi_hold_begin(comm, neighbour);
         tell_compact_route(comm);
@@ -126,6 +128,7 @@ p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, const uint8_t *bytes)
 {
     const p2pi_group *g = &comm->group;
 
+    P2PI_ASSERT(neighbour < g->degree && !g->member[neighbour].alive);
     /* A node that returns to a ring must not pass its old model on. */
     if (!p2pi_group_is_root(g) || (g->graph == P2PI_RING && !g->member[1 - neighbour].alive))
         p2pi_resync_follow(comm, bytes);

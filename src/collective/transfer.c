@@ -1,5 +1,6 @@
 #include "collective/transfer.h"
 
+#include "base/assertion.h"
 #include "collective/gossip_kernels.h"
 #include "compress/compressor_traits.h"
 
@@ -122,6 +123,7 @@ p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i)
 {
     float tag;
 
+    P2PI_ASSERT(i < floats_of_trailer(self) && message.len > bytes_of_trailer(self));
     memcpy(&tag, message.bytes + message.len - bytes_of_trailer(self) + i * sizeof tag, sizeof tag);
     return tag;
 }
@@ -131,6 +133,7 @@ double_of(const p2pi_transfer *self, p2pi_message message, size_t i)
 {
     double value;
 
+    P2PI_ASSERT(i < doubles_of_trailer(self) && message.len > bytes_of_trailer(self));
     memcpy(&value, message.bytes + message.len - (doubles_of_trailer(self) - i) * sizeof value, sizeof value);
     return value;
 }
@@ -166,6 +169,7 @@ p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *m
         env.scale = fabs(double_of(self, *message, RANGE));
     if (self->flags & P2PI_DATED)
         env.round = message->round;
+    P2PI_ASSERT(message->len >= bytes_of_trailer(self));
     message->len -= bytes_of_trailer(self);
     return env;
 }
@@ -245,6 +249,8 @@ fastest_form(const p2pi_transfer *self, size_t member, p2p_env *env)
 void
 p2pi_transfer_put(p2pi_transfer *self, size_t len, double nominal, double vectors)
 {
+    P2PI_ASSERT(self->out != NULL); /* p2pi_hop_use has added the transfer to the hop */
+    P2PI_ASSERT(len <= self->bound);
     self->message[self->group->degree] = (p2pi_message){ self->out, len, self->doublings, self->group->round };
     forget_echo(self, self->group->degree);
     self->nominal = nominal;
@@ -257,6 +263,7 @@ encode_plain(const p2pi_transfer *self, p2p_view x, p2p_view h, size_t *len)
 {
     const size_t bad = p2pi_gossip_innovation(x, h, self->out + 1);
 
+    P2PI_ASSERT(1 + bytes_of_reals(self) <= self->bound);
     self->out[0] = 0;
     *len = 1 + bytes_of_reals(self);
     return bad == x.dim ? P2P_OK : p2p_fail(P2P_EDIVERGED, "entry %zu of the vector to send is not finite", bad);
@@ -269,10 +276,13 @@ p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h)
     const size_t own = self->group->degree;
     p2pi_echo echo = { .symbols = self->echo != NULL ? self->echo[own].symbols : NULL };
     size_t len;
-    const p2p_status st = self->plain
-                              ? encode_plain(self, x, h, &len)
-                              : p2pi_compressor_encode_with_echo(self->compressor, x, &env, self->out, &len, &echo);
+    p2p_status st;
 
+    P2PI_ASSERT(self->plain || h.data == NULL); /* else the caller has subtracted h */
+    if (self->plain)
+        st = encode_plain(self, x, h, &len);
+    else
+        st = p2pi_compressor_encode_with_echo(self->compressor, x, &env, self->out, &len, &echo);
     if (st != P2P_OK)
         return p2pi_diverged_if_refused(st);
     p2pi_transfer_put(
@@ -303,6 +313,7 @@ p2pi_transfer_recall(p2pi_transfer *self, p2pi_message message)
     const size_t own = self->group->degree;
     const p2pi_message current = self->message[own];
 
+    P2PI_ASSERT(self->flags & P2PI_DATED);
     if (message.round == current.round && message.len == current.len &&
         memcmp(message.bytes, current.bytes, message.len) == 0)
         return P2P_OK;
@@ -336,6 +347,7 @@ p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
         p2p_compressor_constants_of(self->compressor)->traits & P2P_ABSOLUTE ? P2PI_DOUBLINGS_MAX : 0;
     p2p_env env;
 
+    P2PI_ASSERT(member < self->group->degree);
     if (message.doublings > most)
         return p2p_fail(P2P_EPROTO, "a range doubled %u times: expected at most %u", message.doublings, most);
     if (check_trailer(self, message) != P2P_OK)

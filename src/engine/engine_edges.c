@@ -1,6 +1,7 @@
 /* Edges that fail and are restored, and the state for checkpoints, in all parts of an engine. */
 #include "engine/engine_state.h"
 
+#include "base/assertion.h"
 #include "collective/held_duals.h"
 #include "collective/resync.h"
 
@@ -34,6 +35,7 @@ p2pi_engine_hold(p2pi_engine *self, uint32_t round, uint32_t rounds)
 void
 p2pi_engine_join(p2pi_engine *self)
 {
+    P2PI_ASSERT(!self->at.has_run);
     for (size_t i = 0; i < self->parts.count; i++)
         p2pi_resync_join(comm_of(self, i));
 }

@@ -1,6 +1,7 @@
 /* The life of a round. Each action does some work, chooses the next action, and may have a task for the driver. */
 #include "engine/engine_state.h"
 
+#include "base/assertion.h"
 #include "base/fail.h"
 #include "engine/method_options.h"
 #include "engine/windows.h"
@@ -41,6 +42,7 @@ first_of_window(const p2pi_engine *self)
 static void
 open_window(p2pi_engine *self, size_t first)
 {
+    P2PI_ASSERT(first < self->parts.count);
     self->at.first = first;
     self->at.end = p2pi_window_end(&self->parts, first);
 }
@@ -105,6 +107,7 @@ begin_round(p2pi_engine *self)
     const uint32_t round = self->at.round;
     const p2p_status st = settle(self);
 
+    P2PI_ASSERT(self->initialised && self->settled);
     for (size_t i = 0; i < self->parts.count; i++) {
         p2pi_part *part = self->parts.at[i];
 
@@ -127,8 +130,11 @@ static void
 begin_hop(p2pi_position *at)
 {
     at->action = P2PI_ENCODE;
-    at->encoded = at->part = at->closed = at->first;
-    at->message = at->handed = 0;
+    at->encoded = at->first;
+    at->part = at->first;
+    at->closed = at->first;
+    at->message = 0;
+    at->handed = 0;
 }
 
 static p2p_status
@@ -136,6 +142,7 @@ begin_stage(p2pi_engine *self, p2pi_task *task)
 {
     const p2pi_part *first = p2pi_first_part(self);
 
+    P2PI_ASSERT(self->at.first == 0); /* all windows have completed the stage before */
     if (self->at.stage >= first->method->stage_count * first->passes) {
         self->at.action = P2PI_ROUND_OVER;
         return p2pi_movement_end(&self->movement, p2p_view_of(self->x));
@@ -160,6 +167,7 @@ p2pi_engine_end_step(p2pi_engine *self, p2p_local_step step)
     for (size_t i = 0; i < self->parts.count; i++) {
         p2pi_part *part = self->parts.at[i];
 
+        P2PI_ASSERT(self->at.action == P2PI_LOCAL_STEP);
         part->local_step = step;
         part->passes = part->context.pass + (step.last ? 1 : 2);
     }
@@ -175,6 +183,8 @@ encode(p2pi_engine *self)
     const size_t left = self->at.end - self->at.encoded;
     size_t count = 1;
 
+    P2PI_ASSERT(self->at.first <= self->at.encoded && self->at.encoded < self->at.end);
+    P2PI_ASSERT(p2pi_gradients_cover(&self->gradients, next[0]));
     while (count < left && count < self->threads && p2pi_gradients_cover(&self->gradients, next[count]))
         count++;
     self->at.encoded += count;
@@ -190,6 +200,7 @@ describe_message(p2pi_engine *self, const p2pi_transfer *t, p2pi_task *task)
 {
     const p2pi_group *g = t->group;
 
+    P2PI_ASSERT(self->at.handed < self->traits.messages); /* the queues of the neighbours rely on this */
     task->kind = P2PI_TASK_SEND;
     task->number = self->at.handed++;
     task->message = t->message[g->degree];
@@ -210,6 +221,7 @@ hand_out(p2pi_engine *self, p2pi_task *task)
     const p2pi_part *first = p2pi_first_part(self);
     p2pi_position *at = &self->at;
 
+    P2PI_ASSERT(at->part <= at->encoded && at->encoded <= at->end);
     for (; at->part < at->encoded; at->part++, at->message = 0)
         if (at->message < self->parts.at[at->part]->comm.hop.count) {
             describe_message(self, self->parts.at[at->part]->comm.hop.sent[at->message++], task);
@@ -248,6 +260,7 @@ p2pi_engine_hear(p2pi_engine *self, size_t neighbour, uint32_t number, p2pi_mess
 {
     size_t left = number;
 
+    P2PI_ASSERT(self->at.action == P2PI_LISTEN);
     for (size_t i = self->at.first; i < self->at.end; left -= self->parts.at[i++]->comm.hop.count)
         if (left < self->parts.at[i]->comm.hop.count)
             return p2pi_hop_hear(&self->parts.at[i]->comm.hop, neighbour, left, message);
@@ -288,6 +301,7 @@ close_parts(p2pi_engine *self, size_t end)
 {
     const size_t first = self->at.closed;
 
+    P2PI_ASSERT(self->at.first <= first && first < end && end <= self->at.end); /* each part is closed once */
     for (size_t j = 0; self->at.handed > 0 && j <= p2pi_first_part(self)->comm.group.degree; j++)
         note_heard(self, j, end);
     self->at.closed = end;
@@ -300,6 +314,7 @@ p2pi_engine_mix(p2pi_engine *self)
 {
     p2p_status st = P2P_OK;
 
+    P2PI_ASSERT(self->at.action == P2PI_LISTEN);
     for (size_t end; st == P2P_OK && (end = self->at.closed + self->threads) < self->at.end;) {
         for (size_t j = 0; j < p2pi_first_part(self)->comm.group.degree; j++)
             if (!has_all(self, j, end))
@@ -333,6 +348,7 @@ close_hop(p2pi_engine *self)
 p2p_status
 p2pi_engine_close(p2pi_engine *self)
 {
+    P2PI_ASSERT(self->at.action == P2PI_LISTEN);
     return p2pi_engine_explain(self, close_hop(self));
 }
 
@@ -346,6 +362,7 @@ await_messages(p2pi_engine *self, p2pi_task *task)
         task->share = (p2p_vec){ share->values, share->count, P2P_F64 };
         return P2P_OK;
     }
+    P2PI_ASSERT(self->at.encoded == self->at.end && self->at.part == self->at.end); /* all messages have left */
     if (self->at.handed == 0)
         return close_hop(self);
     task->kind = P2PI_TASK_LISTEN;
@@ -403,6 +420,7 @@ act(p2pi_engine *self, p2pi_task *task)
     case P2PI_LISTEN:
         return await_messages(self, task);
     default:
+        P2PI_ASSERT(self->at.action == P2PI_ROUND_OVER);
         task->kind = P2PI_TASK_NONE;
         return P2P_OK;
     }

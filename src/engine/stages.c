@@ -1,5 +1,6 @@
 #include "engine/stages.h"
 
+#include "base/assertion.h"
 #include "base/fail.h"
 #include "collective/filtering.h"
 #include "engine/method_options.h"
@@ -69,6 +70,7 @@ p2pi_stage_send(p2pi_part *self)
 {
     p2p_status st;
 
+    P2PI_ASSERT(self->hop == 0 && self->active == NULL); /* `send` runs once in a stage */
     self->context.bits = 0;
     self->caller = P2PI_IN_SEND;
     st = run(self, self->stage->send);
@@ -86,6 +88,7 @@ p2pi_stage_next_hop(p2pi_part *self)
 {
     p2p_status st = P2P_OK;
 
+    P2PI_ASSERT(0 < self->hop && self->hop < self->hops);
     begin_hop(&self->comm);
     for (p2p_collective *c = self->active; c != NULL && st == P2P_OK; c = c->next_active)
         if (self->hop < c->hops)
@@ -124,6 +127,7 @@ p2pi_stage_close(p2pi_part *self)
 {
     p2p_status st = P2P_OK;
 
+    P2PI_ASSERT(self->hop < self->hops);
     for (p2p_collective *c = self->active; c != NULL && st == P2P_OK; c = c->next_active) {
         c->arrived = 1;
         if (self->hop < c->hops && c->route->end_hop != NULL)

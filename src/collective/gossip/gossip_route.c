@@ -1,5 +1,6 @@
 #include "collective/gossip/gossip_route.h"
 
+#include "base/assertion.h"
 #include "collective/encoding.h"
 #include "collective/gossip_kernels.h"
 
@@ -51,6 +52,8 @@ is_dense(const p2pi_transfer *t)
 static size_t
 speaker(const p2pi_group *g, size_t j)
 {
+    P2PI_ASSERT(g->member[j].alive ||
+                !g->member[j].heard); /* a failed edge is not used, even if its messages have come */
     return g->member[j].heard ? j : g->degree;
 }
 
@@ -80,6 +83,7 @@ screened_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi
     const p2p_view own = { reals_of(c, degree), z.dim, z.type };
     const p2p_status st = p2pi_screen_neighbours(&c->comm->screening, screened(c), z);
 
+    P2PI_ASSERT(c->comm->screening.gossip);
     if (st == P2P_EUSER)
         return st;
     if (st != P2P_OK)
@@ -99,6 +103,7 @@ weighted_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi
     const size_t degree = comm->group.degree;
     const void *const *v = (const void *const *)comm->source;
 
+    P2PI_ASSERT(c->references != NULL || is_dense(c->used));
     for (size_t j = 0; j <= degree; j++) {
         comm->source[j] = reals_of(c, j);
         comm->target[j] = duals != NULL ? p2pi_state_at(duals, j).data : NULL;
@@ -165,6 +170,7 @@ add_noise(const p2p_collective *c, double b, p2p_vec z)
 static p2p_status
 mix_dense(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
 {
+    P2PI_ASSERT(c->references == NULL && c->arrived);
     weighted_mix(c, a, y, b, z);
     if (c->comm->radio != NULL && c->used->plain && !(c->flags & P2P_NUMBER))
         add_noise(c, b, z);
@@ -177,6 +183,7 @@ mix_sparse(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
     const p2pi_group *g = &c->comm->group;
     p2p_status st = P2P_OK;
 
+    P2PI_ASSERT(c->references == NULL && c->arrived);
     if (a == 0)
         p2p_vec_zero(z);
     else

@@ -4,6 +4,7 @@
  */
 #include "collective/gossip/patient_gossip.h"
 
+#include "base/assertion.h"
 #include "collective/encoding.h"
 
 #include <math.h>
@@ -84,6 +85,8 @@ keep(const p2p_collective *c, size_t j, p2pi_message message)
 {
     p2pi_message *open = c->own;
 
+    P2PI_ASSERT(opens_exchange(c, j)); /* an edge has at most one open exchange */
+    P2PI_ASSERT(message.len <= c->used->bound);
     open[j] = message;
     open[j].bytes = memcpy(c->used->personal.bytes + j * c->used->bound, message.bytes, message.len);
 }
@@ -135,6 +138,7 @@ pull(const p2p_collective *c, size_t j)
     const double weight = weight_of(c, j, own, own);
     const p2p_vec v = p2pi_comm_scratch(c->comm, c->shape);
 
+    P2PI_ASSERT(c->comm->group.member[j].alive && !c->comm->group.member[j].heard);
     p2p_vec_combine3(v, 1, p2p_view_of(c->stored), -0.5, p2p_view_of(mine(c, j)), -0.5, p2p_view_of(theirs(c, j)));
     p2p_vec_axpy(c->result, weight, p2p_view_of(v));
 }
@@ -179,6 +183,7 @@ exchange(const p2p_collective *c, size_t j, const p2pi_state *duals)
     const double weight = weight_of(c, j, own, other);
     p2p_status st;
 
+    P2PI_ASSERT(c->comm->group.member[j].heard && !c->comm->group.member[j].late);
     if ((st = p2pi_transfer_recall(c->used, own)) != P2P_OK || (st = move(c, j, c->gain)) != P2P_OK)
         return st;
     p2pi_gossip_laplacian(c->shape, 1, references, &weight, dual_gain(c, j, own, other), dual,

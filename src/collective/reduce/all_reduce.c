@@ -1,5 +1,6 @@
 #include "collective/reduce/all_reduce.h"
 
+#include "base/assertion.h"
 #include "collective/reduce/cut_ring.h"
 #include "collective/reduce/segments.h"
 #include "compress/collective.h"
@@ -34,6 +35,7 @@ sent_by(const reduction *self, size_t member)
 {
     const p2pi_group *g = &self->comm->group;
 
+    P2PI_ASSERT(self->phase < self->count);
     if (g->cut)
         return p2pi_segment_whole(&self->phases[self->phase]);
     return p2pi_segment_sent(g, self->comm->shape.type, &self->phases[self->phase], self->hop,
@@ -174,6 +176,7 @@ replace_missing(const reduction *self, size_t summands, uint8_t *sum)
     const p2pi_stage *phase = &self->phases[self->phase];
     const p2pi_group *g = &self->comm->group;
 
+    P2PI_ASSERT(0 < summands && summands <= g->nodes);
     if (summands == g->nodes || phase->reduction != P2PI_REDUCE_SUM)
         return;
     if (phase->largest == 0)
@@ -194,6 +197,7 @@ put_on_path(reduction *self)
     const size_t bytes = self->phases[self->phase].bytes;
     const p2pi_path_action action = p2pi_path_send(&self->path, &self->comm->group, self->hop);
 
+    P2PI_ASSERT(self->comm->group.graph == P2PI_RING && !self->lost);
     if (action == P2PI_PATH_WAIT)
         return;
     if (action == P2PI_PATH_TURN)
@@ -215,6 +219,7 @@ put_segment(const reduction *self)
         return;
     if (phase->reduction == P2PI_REDUCE_BCAST)
         s.bytes = p2pi_frame_head_length(bytes);
+    P2PI_ASSERT(s.at + s.bytes <= phase->bytes);
     if (s.width < p2pi_fields_width(phase))
         p2pi_fields_repack(s.count, p2pi_fields_width(phase), bytes, s.width, self->transfer->out);
     else
@@ -302,6 +307,7 @@ take(const reduction *self, size_t member, int reduce, uint8_t *into)
     p2pi_message message =
         own ? (p2pi_message){ .bytes = self->buffers[self->phase], .len = s.bytes } : self->transfer->message[member];
 
+    P2PI_ASSERT(has_summand(self, member));
     message.len -= (size_t)self->comm->group.cut;
     if (reduce && phase->largest == 0 && message.len == s.bytes) { /* reals need no copy */
         p2pi_stage_reduce(phase, self->comm->shape.type, 0, s.count, into + s.at, message.bytes);
@@ -319,6 +325,7 @@ reduce_all(reduction *self)
     const p2pi_stage *phase = &self->phases[self->phase];
     size_t count = 0;
 
+    P2PI_ASSERT(g->graph != P2PI_RING && p2pi_group_is_root(g));
     for (size_t i = 0; i <= g->degree; i++)
         if (has_summand(self, p2pi_group_ordered(g, i)))
             take(self, p2pi_group_ordered(g, i), count++ > 0, self->total);
@@ -351,6 +358,7 @@ end_phase(reduction *self)
     const p2p_env env = env_of(self->transfer);
     p2p_status st;
 
+    P2PI_ASSERT(self->hop + 1 == p2pi_segment_hops(g));
     if ((self->lost |= g->cut && !self->path.complete))
         return P2P_OK;
     st = p2pi_collective_absorb(self->transfer->compressor, self->phase, &env, self->buffers[self->phase]);
@@ -388,5 +396,6 @@ p2pi_all_reduce_finish(p2pi_transfer *transfer, p2p_vec mean, p2p_vec error)
 {
     const p2p_env env = env_of(transfer);
 
+    P2PI_ASSERT(!p2pi_all_reduce_is_lost(transfer)); /* no node uses an incomplete sum */
     return p2pi_collective_finish(transfer->compressor, &env, mean, error);
 }

@@ -1,5 +1,6 @@
 #include "collective/reduce/root_routes.h"
 
+#include "base/assertion.h"
 #include "collective/encoding.h"
 #include "collective/filtering.h"
 #include "collective/reduce/relayed_mean.h"
@@ -75,6 +76,7 @@ mean_of(const p2p_collective *c, summands which, p2p_vec z)
     p2p_status st = P2P_OK;
     size_t count = 0;
 
+    P2PI_ASSERT(is_root(c));
     p2p_vec_zero(z);
     for (size_t i = 0; i <= g->degree && st == P2P_OK; i++) {
         const size_t j = p2pi_group_ordered(g, i);
@@ -199,6 +201,7 @@ send_to_worker(p2p_collective *c, size_t neighbour, p2p_view x)
     p2p_env env = p2pi_transfer_env(t, 0, t->doublings);
     p2p_status st;
 
+    P2PI_ASSERT(is_star(c) && is_root(c));
     env.node = drawer_for(t->group->member[neighbour].node);
     p2p_vec_sub(v, x, p2p_view_of(h));
     if ((st = p2pi_transfer_encode_for(t, neighbour, &env, p2p_view_of(v))) != P2P_OK)
@@ -230,6 +233,7 @@ take_from_root(const p2p_collective *c, p2p_vec z)
     const p2p_status st = is_root(c) ? P2P_OK : p2pi_group_need_root(g);
     const size_t root = is_root(c) ? g->degree : 0;
 
+    P2PI_ASSERT(is_root(c) || (g->degree == 1 && g->member[0].node == 0));
     return st == P2P_OK ? p2pi_relay_get(c->used, root, z) : st;
 }
 
@@ -298,7 +302,7 @@ reduce_next_hop(p2p_collective *c, size_t hop)
 {
     p2p_status st;
 
-    (void)hop;
+    P2PI_ASSERT(is_star(c) && hop == 1);
     c->used = c->own;
     if ((st = p2pi_hop_use(&c->comm->hop, c->used, P2PI_FROM_ROOT)) != P2P_OK || !is_root(c))
         return st;

@@ -1,8 +1,10 @@
 #include "collective/tree/tree_route.h"
 
+#include "base/assertion.h"
 #include "collective/tree/tree_map.h"
 
 #include <p2popt/unstable/topology_details.h>
+#include <stdbool.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -50,6 +52,7 @@ enter(tree_route *self, tree_phase phase)
 static void
 begin_wave(tree_route *self)
 {
+    P2PI_ASSERT(self->s->phase == SURVEYING || self->s->phase == DELIVERING);
     for (size_t j = 0; j < self->map.group->degree; j++)
         self->awaited[j] = self->relative[j] == P2PI_CHILD;
     enter(self, GATHERING);
@@ -58,6 +61,7 @@ begin_wave(tree_route *self)
 static void
 begin_tree(tree_route *self)
 {
+    P2PI_ASSERT(self->s->phase == SURVEYING);
     self->s->tree = p2pi_tree_map_span(&self->map, self->relative);
     begin_wave(self);
     self->call.begin(self->call.self, &self->s->tree);
@@ -81,6 +85,8 @@ join_survey(tree_route *self, uint32_t survey)
 static void
 pass_down(tree_route *self, size_t len, size_t hops)
 {
+    P2PI_ASSERT(self->s->phase == GATHERING || self->s->phase == EXPECTING); /* at the root, or below it */
+    P2PI_ASSERT(len > 0 && self->down[0] == DOWN);
     self->s->down_len = (uint32_t)len;
     self->s->unsent = DOWN;
     self->s->phase = DELIVERING;
@@ -90,15 +96,15 @@ pass_down(tree_route *self, size_t len, size_t hops)
 /* ---- sending */
 
 /* An edge outside a tree of all nodes may fail and return without effect. */
-static int
+static bool
 needs_survey(tree_route *self)
 {
     const p2pi_group *g = self->map.group;
-    int needs = self->s->phase == BROKEN;
+    bool needs = self->s->phase == BROKEN;
 
     for (size_t j = 0; j < g->degree; j++) {
         const p2pi_group_member *edge = &g->member[j];
-        const int is_needed = self->relative[j] != P2PI_NO_RELATIVE || self->s->phase == SURVEYING;
+        const bool is_needed = self->relative[j] != P2PI_NO_RELATIVE || self->s->phase == SURVEYING;
 
         if (edge->alive && (edge->fresh || !self->was_alive[j]))
             needs |= is_needed || self->s->tree.nodes < g->nodes;
@@ -115,12 +121,13 @@ post(p2p_collective *c, const uint8_t *bytes, size_t len, p2pi_relative receiver
 {
     const tree_route *self = c->own;
     p2pi_counts *counts = &c->comm->hop.counts;
-    int leaves = 0;
+    bool leaves = false;
 
+    P2PI_ASSERT(len > 0 && (bytes[0] == MAP) == (receivers == P2PI_NO_RELATIVE)); /* waves stay in the tree */
     for (size_t j = 0; j < c->comm->group.degree; j++)
         if (receivers == P2PI_NO_RELATIVE || self->relative[j] == receivers) {
             c->used->personal.message[j] = (p2pi_message){ .bytes = bytes, .len = len };
-            leaves = 1;
+            leaves = true;
         }
     if (!leaves)
         return;
@@ -147,6 +154,7 @@ complete_sum(p2p_collective *c)
     tree_route *self = c->own;
     uint8_t *out = self->out;
 
+    P2PI_ASSERT(self->s->phase == GATHERING && memchr(self->awaited, 1, c->comm->group.degree) == NULL);
     if (self->s->tree.depth == 0) {
         self->down[0] = DOWN;
         pass_down(self, 1 + self->call.turn(self->call.self, self->down + 1), MAX(self->s->tree.height, 1));
@@ -198,6 +206,7 @@ accept_message(p2pi_transfer *transfer, size_t member, p2pi_message message)
     const uint8_t kind = message.bytes[0];
 
     (void)member;
+    P2PI_ASSERT(message.len > 0); /* an empty message needs no check */
     if ((kind == UP && message.len <= 1 + self->call.longest_up) ||
         (kind == DOWN && message.len <= 1 + self->call.longest_down) ||
         (kind == MAP && message.len == MAP_HEAD + self->map.bytes &&
@@ -216,6 +225,7 @@ kind_from(const p2p_collective *c, size_t j)
 static void
 take_map(tree_route *self, p2pi_message map)
 {
+    P2PI_ASSERT(map.len == MAP_HEAD + self->map.bytes && survey_of(map) > 0);
     if (survey_of(map) > self->s->survey)
         join_survey(self, survey_of(map));
     if (survey_of(map) == self->s->survey && self->s->phase == SURVEYING &&
@@ -223,23 +233,25 @@ take_map(tree_route *self, p2pi_message map)
         self->s->unsent = MAP;
 }
 
-/* Returns 0 if the message does not fit into the wave. */
-static int
+/* Returns false if the message does not fit into the wave. */
+static bool
 take_wave(p2p_collective *c, size_t j)
 {
     tree_route *self = c->own;
     const tree_state *s = self->s;
     const p2pi_message message = c->used->message[j];
 
+    P2PI_ASSERT(s->phase != SURVEYING);
+    P2PI_ASSERT(message.bytes[0] == UP || (message.bytes[0] == DOWN && message.len <= 1 + self->call.longest_down));
     if (message.bytes[0] == DOWN) {
         if (s->phase != EXPECTING || self->relative[j] != P2PI_PARENT)
-            return 0;
+            return false;
         memcpy(self->down, message.bytes, message.len);
         pass_down(self, message.len, s->tree.height - s->tree.depth + 1);
-        return 1;
+        return true;
     }
     if (s->phase != GATHERING || !self->awaited[j])
-        return 0;
+        return false;
     self->awaited[j] = 0;
     c->comm->group.member[j].refused =
         self->call.merge(self->call.self, j, message.bytes + 1, message.len - 1) != P2P_OK;
@@ -267,7 +279,7 @@ tree_end_hop(p2p_collective *c, size_t hop)
     tree_route *self = c->own;
     tree_state *s = self->s;
 
-    (void)hop;
+    P2PI_ASSERT(hop == 0);
     for (size_t j = 0; j < c->comm->group.degree; j++)
         if (kind_from(c, j) == MAP)
             take_map(self, c->used->message[j]);
@@ -322,12 +334,13 @@ static p2p_status
 tree_open(p2p_collective *c, const p2p_collective_config *config)
 {
     p2pi_comm *comm = c->comm;
-    tree_route *self = c->own = p2pi_arena_take(comm->arena, sizeof *self);
+    tree_route *self = p2pi_arena_take(comm->arena, sizeof *self);
     p2pi_transfer model = { .shape = c->shape, .accept = accept_message, .owner = self };
     p2p_status st = self != NULL ? p2pi_tree_map_init(&self->map, &comm->group, comm->arena) : P2P_ENOMEM;
 
     if (st != P2P_OK)
         return st;
+    c->own = self;
     self->call = *config->tree;
     model.flags = P2PI_MAY_BE_EMPTY | P2PI_PERSONAL | P2PI_RECEIVED;
     model.bound = MAX(MAP_HEAD + self->map.bytes, 1 + MAX(self->call.longest_up, self->call.longest_down));
