@@ -1,6 +1,6 @@
-/* The functions of p2popt/averager.h. They check the call, and drive the conference over the channel. */
+/* The functions of p2popt/averager.h. They check the call, and drive the protocol over the channel. */
+#include "averager/averager_protocol.h"
 #include "averager/averager_swarm.h"
-#include "averager/conference.h"
 #include "base/clock.h"
 #include "base/fail.h"
 #include "base/host.h"
@@ -20,7 +20,7 @@ struct p2p_averager {
     p2pi_pool *pool;
     p2p_swarm *swarm; /* of the node */
     p2pi_slicing slicing;
-    p2pi_conference conference;
+    p2pi_averager_protocol protocol;
     uint64_t limit; /* of the steps */
 
     averager_phase phase;
@@ -49,7 +49,7 @@ check_config(const p2p_averager_config *config, const p2p_node_config *node)
 static p2p_status
 set_up(p2p_averager *self, const p2p_averager_config *config, p2p_node_config node)
 {
-    p2pi_conference *c = &self->conference;
+    p2pi_averager_protocol *c = &self->protocol;
     const int64_t rounds = node.swarm->values.rounds;
     size_t longest;
     p2p_status st;
@@ -60,16 +60,17 @@ set_up(p2p_averager *self, const p2p_averager_config *config, p2p_node_config no
         return st;
     self->limit = p2pi_swarm_is_given(node.swarm, "rounds") && rounds != P2P_AUTO_INT ? (uint64_t)rounds : UINT64_MAX;
     longest = P2PI_MESSAGE_HEAD_MAX + P2P_NOTE_MAX + self->slicing.longest;
-    *c = (p2pi_conference){ .rank = node.rank,
-                            .nodes = self->slicing.nodes,
-                            .pages = self->slicing.pages,
-                            .portion = MAX(P2P_NOTE_MAX, MIN(self->slicing.longest, (size_t)self->slicing.bytes / 4)),
-                            .hops = p2pi_slicing_hops(&self->slicing, config->latency, config->bandwidth),
-                            .lineage = { config->steps, p2pi_message_hash(config->digest, config->steps) } };
+    *c = (p2pi_averager_protocol){ .rank = node.rank,
+                                   .nodes = self->slicing.nodes,
+                                   .pages = self->slicing.pages,
+                                   .portion =
+                                       MAX(P2P_NOTE_MAX, MIN(self->slicing.longest, (size_t)self->slicing.bytes / 4)),
+                                   .hops = p2pi_slicing_hops(&self->slicing, config->latency, config->bandwidth),
+                                   .version = { config->steps, p2pi_message_hash(config->digest, config->steps) } };
     node.swarm = self->swarm;
     if ((st = p2pi_slices_new(&c->slices, &self->slicing, c->rank, c->hops, (uint64_t)self->swarm->values.seed,
                               self->arena)) != P2P_OK ||
-        (st = p2pi_conference_init(c, self->arena)) != P2P_OK ||
+        (st = p2pi_protocol_init(c, self->arena)) != P2P_OK ||
         (st = p2pi_averager_swarm_finish(self->swarm, &self->slicing, c->hops, longest)) != P2P_OK)
         return st;
     return p2pi_channel_new(&c->channel, node, config->simulator, c->pages, longest);
@@ -102,10 +103,10 @@ p2p_averager_destroy(p2p_averager **averager)
 
     if (self == NULL)
         return;
-    if (self->conference.channel != NULL && !self->has_left)
+    if (self->protocol.channel != NULL && !self->has_left)
         p2p_node_suspend(p2p_averager_node(self));
-    p2pi_channel_destroy(&self->conference.channel);
-    p2pi_conference_clear(&self->conference);
+    p2pi_channel_destroy(&self->protocol.channel);
+    p2pi_protocol_clear(&self->protocol);
     p2p_swarm_destroy(&self->swarm);
     p2pi_pool_destroy(&self->pool);
     p2pi_arena_destroy(&self->arena);
@@ -116,7 +117,7 @@ p2p_averager_destroy(p2p_averager **averager)
 p2p_node *
 p2p_averager_node(p2p_averager *self)
 {
-    return self != NULL ? p2pi_channel_node(self->conference.channel) : NULL;
+    return self != NULL ? p2pi_channel_node(self->protocol.channel) : NULL;
 }
 
 /* ---- layers */
@@ -152,11 +153,11 @@ p2p_averager_put(p2p_averager *self, size_t layer, p2p_view gradient)
 
     if (st != P2P_OK)
         return st;
-    if (p2pi_slices_has_layer(self->conference.slices, layer))
+    if (p2pi_slices_has_layer(self->protocol.slices, layer))
         return p2p_fail(P2P_EINVAL, "%s: layer %zu was put before: expected it once in a step", __func__, layer);
     self->has_mean = 0;
-    p2pi_slices_put(self->conference.slices, self->conference.lineage.steps, layer, gradient);
-    return self->conference.lineage.steps < self->limit ? p2pi_conference_send_early(&self->conference) : P2P_OK;
+    p2pi_slices_put(self->protocol.slices, self->protocol.version.steps, layer, gradient);
+    return self->protocol.version.steps < self->limit ? p2pi_protocol_send_early(&self->protocol) : P2P_OK;
 }
 
 p2p_status
@@ -170,7 +171,7 @@ p2p_averager_get(p2p_averager *self, size_t layer, p2p_vec mean, int *is_used)
         return st;
     if (!self->has_mean)
         return p2p_fail(P2P_EINVAL, "%s: there is no mean: expected the call directly after a step", __func__);
-    return p2pi_slices_get(self->conference.slices, self->conference.lineage.steps - 1, layer, mean, is_used);
+    return p2pi_slices_get(self->protocol.slices, self->protocol.version.steps - 1, layer, mean, is_used);
 }
 
 /* ---- tasks */
@@ -178,15 +179,15 @@ p2p_averager_get(p2p_averager *self, size_t layer, p2p_vec mean, int *is_used)
 static int
 has_step(const p2p_averager *self)
 {
-    return self->conference.task == P2P_TASK_STEP || self->conference.task == P2P_TASK_LAST_STEP;
+    return self->protocol.task == P2P_TASK_STEP || self->protocol.task == P2P_TASK_LAST_STEP;
 }
 
 static averager_phase
 first_phase(const p2p_averager *self)
 {
-    const p2pi_conference *c = &self->conference;
+    const p2pi_averager_protocol *c = &self->protocol;
 
-    if (has_step(self) && c->lineage.steps >= self->limit)
+    if (has_step(self) && c->version.steps >= self->limit)
         return REPORT_END;
     if (c->task == P2P_TASK_SETTLE && c->is_settled)
         return REPORT_DONE;
@@ -205,7 +206,7 @@ p2p_averager_begin(p2p_averager *self, p2p_averager_task task, const void *note,
         return p2p_fail(P2P_EINVAL, "%s: task %d: expected a p2p_averager_task", __func__, (int)task);
     if (length > P2P_NOTE_MAX)
         return p2p_fail(P2P_EINVAL, "a note of %zu bytes: expected at most %d", length, P2P_NOTE_MAX);
-    p2pi_conference_begin(&self->conference, task, note, length);
+    p2pi_protocol_begin(&self->protocol, task, note, length);
     self->has_mean = 0;
     self->phase = first_phase(self);
     return P2P_OK;
@@ -225,7 +226,7 @@ phase_after(int event)
 static p2p_status
 listen_to_channel(p2p_averager *self, double seconds, int *event, int *waits)
 {
-    p2pi_conference *c = &self->conference;
+    p2pi_averager_protocol *c = &self->protocol;
     p2pi_channel_state state;
     p2p_status st = p2pi_channel_wait(c->channel, seconds, &state);
 
@@ -234,13 +235,14 @@ listen_to_channel(p2p_averager *self, double seconds, int *event, int *waits)
         return st;
     if (state == P2PI_CHANNEL_ENDED) {
         self->phase = REPORT_END;
-        return !self->is_connected || c->claim == P2PI_CLAIM_NONE || c->is_behind ? p2pi_conference_lost(c) : P2P_OK;
+        return !self->is_connected || c->priority == P2PI_PRIORITY_NONE || c->is_behind ? p2pi_protocol_lost(c)
+                                                                                        : P2P_OK;
     }
     if (state == P2PI_CHANNEL_CONNECTED) {
         self->is_connected = 1;
-        c->claim = p2pi_channel_has_joined(c->channel) ? P2PI_CLAIM_NONE : c->claim;
+        c->priority = p2pi_channel_has_joined(c->channel) ? P2PI_PRIORITY_NONE : c->priority;
     } else
-        st = p2pi_conference_read(c, event);
+        st = p2pi_protocol_read(c, event);
     self->phase = phase_after(*event);
     return st;
 }
@@ -252,12 +254,12 @@ work(p2p_averager *self, double seconds, int *event, int *waits)
 
     switch (self->phase) {
     case ADOPT:
-        p2pi_conference_adopt(&self->conference);
+        p2pi_protocol_adopt(&self->protocol);
         self->phase = WRITE;
         return P2P_OK;
     case WRITE:
         self->phase = LISTEN;
-        return p2pi_conference_write(&self->conference);
+        return p2pi_protocol_write(&self->protocol);
     case REPORT_DONE:
     case REPORT_END:
         *event = self->phase == REPORT_DONE ? P2P_AVERAGER_DONE : P2P_AVERAGER_ENDED;
@@ -301,7 +303,7 @@ p2p_averager_wait(p2p_averager *self, double seconds, p2p_averager_event *event)
     if (waits)
         return p2p_fail(P2P_ETIMEDOUT, "the task is not done: call p2p_averager_wait again");
     self->has_mean = found == P2P_AVERAGER_DONE && has_step(self);
-    self->has_left = self->phase == NO_TASK && self->conference.task == P2P_TASK_LEAVE;
+    self->has_left = self->phase == NO_TASK && self->protocol.task == P2P_TASK_LEAVE;
     if (self->has_left)
         p2p_node_leave(p2p_averager_node(self));
     *event = (p2p_averager_event)found;
@@ -317,7 +319,7 @@ p2p_averager_give(p2p_averager *self, const void *bytes, size_t length)
         return p2pi_fail_null(__func__);
     if (self->phase != AWAIT_STATE)
         return p2p_fail(P2P_EINVAL, "%s: expected the call after P2P_AVERAGER_GIVE", __func__);
-    self->conference.giving = (p2pi_giving){ bytes, length, 0 };
+    self->protocol.giving = (p2pi_giving){ bytes, length, 0 };
     self->phase = WRITE;
     return P2P_OK;
 }
@@ -327,24 +329,24 @@ p2p_averager_state(const p2p_averager *self, size_t *length)
 {
     if (self == NULL || length == NULL || self->phase != ADOPT)
         return NULL;
-    *length = self->conference.taking.len;
-    return self->conference.taking.bytes;
+    *length = self->protocol.taking.len;
+    return self->protocol.taking.bytes;
 }
 
 const void *
 p2p_averager_note(const p2p_averager *self, size_t rank, size_t *length)
 {
-    if (self == NULL || length == NULL || rank >= self->conference.nodes || !self->conference.notes[rank].is_there)
+    if (self == NULL || length == NULL || rank >= self->protocol.nodes || !self->protocol.notes[rank].is_there)
         return NULL;
-    *length = self->conference.notes[rank].len;
-    return self->conference.notes[rank].bytes;
+    *length = self->protocol.notes[rank].len;
+    return self->protocol.notes[rank].bytes;
 }
 
 void
 p2p_averager_renounce(p2p_averager *self)
 {
     if (self != NULL && self->phase == NO_TASK)
-        p2pi_conference_renounce(&self->conference);
+        p2pi_protocol_renounce(&self->protocol);
 }
 
 p2p_averager_progress
@@ -352,9 +354,9 @@ p2p_averager_look(const p2p_averager *self)
 {
     if (self == NULL)
         return (p2p_averager_progress){ 0 };
-    return (p2p_averager_progress){ .steps = self->conference.lineage.steps,
-                                    .hops = self->conference.hops,
+    return (p2p_averager_progress){ .steps = self->protocol.version.steps,
+                                    .hops = self->protocol.hops,
                                     .is_busy = self->phase != NO_TASK,
-                                    .is_settled = self->conference.is_settled,
-                                    .is_last = self->conference.is_last };
+                                    .is_settled = self->protocol.is_settled,
+                                    .is_last = self->protocol.is_last };
 }

@@ -3,10 +3,10 @@
 enum { KIND_BITS = 7, IS_LAST = 8, HAS_NOTE = 16 };
 
 static void
-write_lineage(p2pi_writer *out, p2pi_lineage lineage)
+write_version(p2pi_writer *out, p2pi_state_version version)
 {
-    p2pi_write_uint(out, lineage.steps, 8);
-    p2pi_write_uint(out, lineage.history, 8);
+    p2pi_write_uint(out, version.steps, 8);
+    p2pi_write_uint(out, version.history, 8);
 }
 
 static void
@@ -15,7 +15,7 @@ write_opening(const p2pi_averager_message *message, p2pi_writer *out)
     const unsigned flags = (message->task == P2P_TASK_LAST_STEP ? IS_LAST : 0) | (message->len > 0 ? HAS_NOTE : 0);
 
     p2pi_write_uint(out, message->kind | flags, 1);
-    p2pi_write_uint(out, message->ticket, 4);
+    p2pi_write_uint(out, message->view_hash, 4);
     if (message->len > 0)
         p2pi_write_uint(out, message->len, 4);
 }
@@ -27,13 +27,13 @@ p2pi_message_write(const p2pi_averager_message *message, p2pi_writer *out)
         write_opening(message, out);
     else if (message->kind != P2PI_MESSAGE_VOTE)
         p2pi_write_uint(out, message->kind, 1);
-    if (message->kind == P2PI_MESSAGE_CALL) {
+    if (message->kind == P2PI_MESSAGE_VIEW_CHANGE) {
         p2pi_write_uint(out, message->task, 1);
-        p2pi_write_uint(out, message->claim, 1);
-        write_lineage(out, message->lineage);
+        p2pi_write_uint(out, message->priority, 1);
+        write_version(out, message->version);
         p2pi_write_uint(out, message->audience, 4);
     } else if (message->kind == P2PI_MESSAGE_STATE) {
-        write_lineage(out, message->lineage);
+        write_version(out, message->version);
         p2pi_write_uint(out, message->offset, 8);
         p2pi_write_uint(out, message->total, 8);
     }
@@ -42,31 +42,31 @@ p2pi_message_write(const p2pi_averager_message *message, p2pi_writer *out)
 }
 
 static void
-read_lineage(p2pi_lineage *lineage, p2pi_reader *in)
+read_version(p2pi_state_version *version, p2pi_reader *in)
 {
-    lineage->steps = p2pi_read_uint(in, 8);
-    lineage->history = p2pi_read_uint(in, 8);
+    version->steps = p2pi_read_uint(in, 8);
+    version->history = p2pi_read_uint(in, 8);
 }
 
 /* These functions return 1 if the fields are in their ranges. */
 static int
-read_call(p2pi_averager_message *message, p2pi_reader *in)
+read_view_change(p2pi_averager_message *message, p2pi_reader *in)
 {
-    const uint64_t task = p2pi_read_uint(in, 1), claim = p2pi_read_uint(in, 1);
+    const uint64_t task = p2pi_read_uint(in, 1), priority = p2pi_read_uint(in, 1);
 
     message->task = (p2p_averager_task)task;
-    message->claim = (p2pi_state_claim)claim;
-    read_lineage(&message->lineage, in);
+    message->priority = (p2pi_state_priority)priority;
+    read_version(&message->version, in);
     message->audience = (uint32_t)p2pi_read_uint(in, 4);
     message->len = p2pi_reader_left(in);
-    return task <= P2P_TASK_LEAVE && claim <= P2PI_CLAIM_NONE && message->len <= P2P_NOTE_MAX;
+    return task <= P2P_TASK_LEAVE && priority <= P2PI_PRIORITY_NONE && message->len <= P2P_NOTE_MAX;
 }
 
 static int
 read_opening(p2pi_averager_message *message, unsigned flags, p2pi_reader *in)
 {
     message->task = flags & IS_LAST ? P2P_TASK_LAST_STEP : P2P_TASK_STEP;
-    message->ticket = (uint32_t)p2pi_read_uint(in, 4);
+    message->view_hash = (uint32_t)p2pi_read_uint(in, 4);
     message->len = flags & HAS_NOTE ? p2pi_read_uint(in, 4) : 0;
     return message->len <= P2P_NOTE_MAX;
 }
@@ -74,7 +74,7 @@ read_opening(p2pi_averager_message *message, unsigned flags, p2pi_reader *in)
 static int
 read_state(p2pi_averager_message *message, p2pi_reader *in)
 {
-    read_lineage(&message->lineage, in);
+    read_version(&message->version, in);
     message->offset = p2pi_read_uint(in, 8);
     message->total = p2pi_read_uint(in, 8);
     message->len = p2pi_reader_left(in);
@@ -90,8 +90,8 @@ p2pi_message_read(p2pi_averager_message *message, p2pi_reader in)
     int is_valid = len == 0 || first == P2PI_MESSAGE_SLICE;
 
     *message = (p2pi_averager_message){ .kind = (p2pi_message_kind)(first & KIND_BITS) };
-    if (first == P2PI_MESSAGE_CALL)
-        is_valid = read_call(message, &in);
+    if (first == P2PI_MESSAGE_VIEW_CHANGE)
+        is_valid = read_view_change(message, &in);
     else if (first == P2PI_MESSAGE_STATE)
         is_valid = read_state(message, &in);
     else if ((first & ~(unsigned)(IS_LAST | HAS_NOTE)) == P2PI_MESSAGE_OPENING)

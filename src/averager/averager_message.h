@@ -1,11 +1,11 @@
 /*
  * Page 0 of a message (channel.h) begins with its head. Numbers are little-endian, and the first byte has the kind:
  *
- *     vote      nothing at all: the sender has all that it needs
- *     call      kind, task, claim, steps (8), history (8), audience (4), and the note up to the end
- *     opening   kind + 8 if the step is the last + 16 if there is a note, ticket (4), [length (4), note], records
- *     slice     kind, records
- *     state     kind, steps (8), history (8), offset (8), total (8), and bytes of the state up to the end
+ *     vote          nothing at all: the sender has all that it needs
+ *     view change   kind, task, priority, steps (8), history (8), audience (4), and the note up to the end
+ *     opening       kind + 8 if the step is the last + 16 if there is a note, view hash (4), [length (4), note], records
+ *     slice         kind, records
+ *     state         kind, steps (8), history (8), offset (8), total (8), and bytes of the state up to the end
  *
  * The other pages have only records (slices.h).
  */
@@ -20,33 +20,33 @@ enum { P2PI_MESSAGE_HEAD_MAX = 33 }; /* bytes, without a note */
 
 typedef enum {
     P2PI_MESSAGE_VOTE,
-    P2PI_MESSAGE_CALL,
+    P2PI_MESSAGE_VIEW_CHANGE,
     P2PI_MESSAGE_OPENING,
     P2PI_MESSAGE_SLICE,
     P2PI_MESSAGE_STATE,
     P2PI_MESSAGE_MISSING
 } p2pi_message_kind;
 
-/** The right of a state to become that of all nodes. A lower claim is better. */
+/** The right of a state to become that of all nodes. A lower number has the higher priority. */
 typedef enum {
-    P2PI_CLAIM_FULL,
-    P2PI_CLAIM_RENOUNCED,
-    P2PI_CLAIM_NONE /* the node has joined a running swarm, and has not got its state */
-} p2pi_state_claim;
+    P2PI_PRIORITY_FULL,
+    P2PI_PRIORITY_RENOUNCED,
+    P2PI_PRIORITY_NONE /* the node has joined a running swarm, and has not got its state */
+} p2pi_state_priority;
 
 /** Identifies the state of a program. */
 typedef struct {
     uint64_t steps;
     uint64_t history; /* hash of the first state, and of the hops and the members of all steps */
-} p2pi_lineage;
+} p2pi_state_version;
 
 typedef struct {
     p2pi_message_kind kind;
-    p2p_averager_task task; /* call. Opening: P2P_TASK_LAST_STEP, or else P2P_TASK_STEP */
-    p2pi_state_claim claim; /* call */
-    p2pi_lineage lineage;   /* call, state */
-    uint32_t audience;      /* call: hash of the nodes whose messages the sender has got in the last hop */
-    uint32_t ticket;        /* opening: hash of the task, the members and the history */
+    p2p_averager_task task;       /* view change. Opening: P2P_TASK_LAST_STEP, or else P2P_TASK_STEP */
+    p2pi_state_priority priority; /* view change */
+    p2pi_state_version version;   /* view change, state */
+    uint32_t audience;      /* view change: hash of the nodes whose messages the sender has got in the last hop */
+    uint32_t view_hash;     /* opening: hash of the task, the members and the history */
     uint64_t offset, total; /* state */
     const uint8_t *bytes;   /* the note, or those of the state */
     size_t len;

@@ -6,10 +6,10 @@
 #include <sys/param.h>
 
 p2pi_averager_message
-p2pi_giving_next(p2pi_giving *self, p2pi_lineage lineage, size_t portion)
+p2pi_giving_next(p2pi_giving *self, p2pi_state_version version, size_t portion)
 {
     const p2pi_averager_message message = { .kind = P2PI_MESSAGE_STATE,
-                                            .lineage = lineage,
+                                            .version = version,
                                             .offset = self->sent,
                                             .total = self->len,
                                             .bytes = self->len > 0 ? self->bytes + self->sent : NULL,
@@ -22,7 +22,7 @@ p2pi_giving_next(p2pi_giving *self, p2pi_lineage lineage, size_t portion)
 static int
 continues(const p2pi_taking *self, size_t sender, const p2pi_averager_message *message)
 {
-    return self->bytes != NULL && sender == self->giver && message->lineage.history == self->lineage.history &&
+    return self->bytes != NULL && sender == self->giver && message->version.history == self->version.history &&
            message->total == self->len && message->offset == self->received;
 }
 
@@ -34,7 +34,7 @@ p2pi_taking_add(p2pi_taking *self, size_t sender, const p2pi_averager_message *m
 
     if (message->offset == 0) {
         p2pi_taking_clear(self);
-        *self = (p2pi_taking){ NULL, (size_t)message->total, 0, sender, message->lineage };
+        *self = (p2pi_taking){ NULL, (size_t)message->total, 0, sender, message->version };
     } else if (!continues(self, sender, message))
         return P2P_OK;
     if ((grown = realloc(self->bytes, self->received + message->len + 1)) == NULL)

@@ -11,13 +11,13 @@ typedef struct {
 } p2pi_giving;
 
 /** Returns the message with the next portion, of at most `portion` bytes. */
-p2pi_averager_message p2pi_giving_next(p2pi_giving *self, p2pi_lineage lineage, size_t portion);
+p2pi_averager_message p2pi_giving_next(p2pi_giving *self, p2pi_state_version version, size_t portion);
 
 /** A taker. It is zeroed at first. */
 typedef struct {
     uint8_t *bytes; /* NULL: no state is on its way */
     size_t len, received, giver;
-    p2pi_lineage lineage;
+    p2pi_state_version version;
 } p2pi_taking;
 
 /** Add a message with a portion. It is ignored unless it begins a state, or continues the one so far. P2P_ENOMEM. */

@@ -1,9 +1,9 @@
 libcore_la_SOURCES += \
 	%D%/averager.c \
 	%D%/averager_message.c %D%/averager_message.h \
+	%D%/averager_protocol.c %D%/averager_protocol.h \
 	%D%/averager_swarm.c %D%/averager_swarm.h \
-	%D%/conference.c %D%/conference.h \
 	%D%/handover.c %D%/handover.h \
-	%D%/roll.c %D%/roll.h \
 	%D%/slices.c %D%/slices.h \
-	%D%/slicing.c %D%/slicing.h
+	%D%/slicing.c %D%/slicing.h \
+	%D%/view_change.c %D%/view_change.h

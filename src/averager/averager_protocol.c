@@ -1,10 +1,10 @@
-#include "averager/conference.h"
+#include "averager/averager_protocol.h"
 
-#include "averager/roll.h"
+#include "averager/view_change.h"
 #include "base/fail.h"
 
 p2p_status
-p2pi_conference_init(p2pi_conference *self, p2pi_arena *arena)
+p2pi_protocol_init(p2pi_averager_protocol *self, p2pi_arena *arena)
 {
     self->is_member = p2pi_arena_take(arena, self->nodes);
     self->is_heard = p2pi_arena_take(arena, self->nodes);
@@ -20,7 +20,7 @@ p2pi_conference_init(p2pi_conference *self, p2pi_arena *arena)
 }
 
 void
-p2pi_conference_clear(p2pi_conference *self)
+p2pi_protocol_clear(p2pi_averager_protocol *self)
 {
     p2pi_taking_clear(&self->taking);
 }
@@ -32,7 +32,7 @@ is_step(p2p_averager_task task)
 }
 
 static int
-is_partner(const p2pi_conference *self, size_t rank)
+is_partner(const p2pi_averager_protocol *self, size_t rank)
 {
     return rank != self->rank && self->is_member[rank];
 }
@@ -47,7 +47,7 @@ set_note(p2pi_note *note, const void *bytes, size_t len)
 
 /* Keep the notes of some nodes, because the next hop overwrites their messages. */
 static void
-keep_notes(p2pi_conference *self, const uint8_t *is_kept)
+keep_notes(p2pi_averager_protocol *self, const uint8_t *is_kept)
 {
     for (size_t r = 0; r < self->nodes; r++) {
         self->notes[r].is_there = is_kept[r];
@@ -59,42 +59,42 @@ keep_notes(p2pi_conference *self, const uint8_t *is_kept)
 /* ---- the state of the program */
 
 void
-p2pi_conference_adopt(p2pi_conference *self)
+p2pi_protocol_adopt(p2pi_averager_protocol *self)
 {
-    self->lineage = self->taking.lineage;
-    self->claim = P2PI_CLAIM_FULL;
+    self->version = self->taking.version;
+    self->priority = P2PI_PRIORITY_FULL;
     self->is_behind = 0;
     p2pi_taking_clear(&self->taking);
     p2pi_slices_forget_errors(self->slices);
 }
 
 void
-p2pi_conference_renounce(p2pi_conference *self)
+p2pi_protocol_renounce(p2pi_averager_protocol *self)
 {
-    self->lineage.history = p2pi_message_hash(self->lineage.history, self->rank);
-    self->claim = self->claim == P2PI_CLAIM_FULL ? P2PI_CLAIM_RENOUNCED : self->claim;
+    self->version.history = p2pi_message_hash(self->version.history, self->rank);
+    self->priority = self->priority == P2PI_PRIORITY_FULL ? P2PI_PRIORITY_RENOUNCED : self->priority;
     self->is_settled = 0;
 }
 
 p2p_status
-p2pi_conference_lost(const p2pi_conference *self)
+p2pi_protocol_lost(const p2pi_averager_protocol *self)
 {
     return p2p_fail(P2P_EREFUSED,
                     "node %zu does not have the model of the other nodes: they have left or failed before they could "
                     "send it. Its own model has %llu steps",
-                    self->rank, (unsigned long long)self->lineage.steps);
+                    self->rank, (unsigned long long)self->version.steps);
 }
 
 /* ---- writing */
 
 static uint32_t
-audience_of(const p2pi_conference *self)
+audience_of(const p2pi_averager_protocol *self)
 {
     return (uint32_t)p2pi_message_hash_nodes(0, self->is_heard, self->nodes);
 }
 
 static uint32_t
-ticket_of(const p2pi_conference *self)
+view_hash_of(const p2pi_averager_protocol *self)
 {
     const uint64_t task = p2pi_message_hash(self->history, (uint64_t)is_step(self->task));
 
@@ -102,35 +102,35 @@ ticket_of(const p2pi_conference *self)
 }
 
 static p2pi_averager_message
-own_call(const p2pi_conference *self)
+own_view_change(const p2pi_averager_protocol *self)
 {
     const p2pi_note *note = &self->notes[self->rank];
     const int takes = self->task == P2P_TASK_SETTLE || self->task == P2P_TASK_LEAVE;
 
-    return (p2pi_averager_message){ .kind = P2PI_MESSAGE_CALL,
+    return (p2pi_averager_message){ .kind = P2PI_MESSAGE_VIEW_CHANGE,
                                     .task = self->task,
-                                    .claim = self->claim,
-                                    .lineage = self->lineage,
+                                    .priority = self->priority,
+                                    .version = self->version,
                                     .audience = audience_of(self),
                                     .bytes = note->bytes,
                                     .len = takes ? note->len : 0 };
 }
 
 static void
-write_head(p2pi_conference *self, size_t rank, p2pi_averager_message message)
+write_head(p2pi_averager_protocol *self, size_t rank, p2pi_averager_message message)
 {
     p2pi_message_write(&message, p2pi_channel_writer(self->channel, 0, rank));
 }
 
 /* With one hop, all members get the same message. */
 static int
-has_own_opening(const p2pi_conference *self, size_t rank)
+has_own_opening(const p2pi_averager_protocol *self, size_t rank)
 {
     return self->hops == 1 ? rank == self->rank : is_partner(self, rank);
 }
 
 static void
-write_records(p2pi_conference *self, size_t page)
+write_records(p2pi_averager_protocol *self, size_t page)
 {
     for (size_t r = 0; r < self->nodes; r++) {
         p2pi_writer *out = p2pi_channel_writer(self->channel, page, r);
@@ -141,7 +141,7 @@ write_records(p2pi_conference *self, size_t page)
 }
 
 p2p_status
-p2pi_conference_send_early(p2pi_conference *self)
+p2pi_protocol_send_early(p2pi_averager_protocol *self)
 {
     p2p_status st = P2P_OK;
 
@@ -153,13 +153,16 @@ p2pi_conference_send_early(p2pi_conference *self)
     return st;
 }
 
-/* A node that is no member gets an empty message, which it takes for a vote. It only needs to know that this is no call. */
+/*
+ * A node that is no member gets an empty message, which it takes for a vote. It only needs to know that this is
+ * no view change.
+ */
 static void
-write_opening(p2pi_conference *self)
+write_opening(p2pi_averager_protocol *self)
 {
     const p2pi_averager_message message = { .kind = P2PI_MESSAGE_OPENING,
                                             .task = self->task,
-                                            .ticket = ticket_of(self),
+                                            .view_hash = view_hash_of(self),
                                             .bytes = self->notes[self->rank].bytes,
                                             .len = self->notes[self->rank].len };
 
@@ -171,21 +174,21 @@ write_opening(p2pi_conference *self)
 }
 
 static p2p_status
-write_slice(p2pi_conference *self)
+write_slice(p2pi_averager_protocol *self)
 {
     p2p_status st = P2P_OK;
 
     write_head(self, self->rank, (p2pi_averager_message){ .kind = P2PI_MESSAGE_SLICE });
     for (size_t page = 0; page < self->pages && st == P2P_OK; page++)
-        st = p2pi_slices_write_mean(self->slices, self->lineage.steps, page,
+        st = p2pi_slices_write_mean(self->slices, self->version.steps, page,
                                     p2pi_channel_writer(self->channel, page, self->rank));
     return st;
 }
 
 static void
-write_state(p2pi_conference *self)
+write_state(p2pi_averager_protocol *self)
 {
-    const p2pi_averager_message message = p2pi_giving_next(&self->giving, self->lineage, self->portion);
+    const p2pi_averager_message message = p2pi_giving_next(&self->giving, self->version, self->portion);
 
     for (size_t r = 0; r < self->nodes; r++)
         if (self->is_chosen[r])
@@ -193,13 +196,13 @@ write_state(p2pi_conference *self)
 }
 
 void
-p2pi_conference_begin(p2pi_conference *self, p2p_averager_task task, const void *note, size_t len)
+p2pi_protocol_begin(p2pi_averager_protocol *self, p2p_averager_task task, const void *note, size_t len)
 {
-    /* Pages of a discarded gradient must not become part of a step, so a roll call uses up their hop. */
+    /* Pages of a discarded gradient must not become part of a step, so a view change uses up their hop. */
     self->is_settled &= is_step(task) || !p2pi_channel_has_begun(self->channel);
     self->task = task;
-    self->next =
-        self->is_settled && (is_step(task) || task == P2P_TASK_GATHER) ? P2PI_MESSAGE_OPENING : P2PI_MESSAGE_CALL;
+    self->next = self->is_settled && (is_step(task) || task == P2P_TASK_GATHER) ? P2PI_MESSAGE_OPENING
+                                                                                : P2PI_MESSAGE_VIEW_CHANGE;
     for (size_t r = 0; r < self->nodes; r++)
         self->notes[r].is_there = 0;
     set_note(&self->notes[self->rank], note, len);
@@ -210,10 +213,10 @@ p2pi_conference_begin(p2pi_conference *self, p2p_averager_task task, const void 
 }
 
 p2p_status
-p2pi_conference_write(p2pi_conference *self)
+p2pi_protocol_write(p2pi_averager_protocol *self)
 {
-    if (self->next == P2PI_MESSAGE_CALL)
-        write_head(self, self->rank, own_call(self));
+    if (self->next == P2PI_MESSAGE_VIEW_CHANGE)
+        write_head(self, self->rank, own_view_change(self));
     else if (self->next == P2PI_MESSAGE_OPENING)
         write_opening(self);
     else if (self->next == P2PI_MESSAGE_STATE)
@@ -224,23 +227,23 @@ p2pi_conference_write(p2pi_conference *self)
 /* ---- reading: steps and gatherings */
 
 static void
-call_roll(p2pi_conference *self)
+begin_view_change(p2pi_averager_protocol *self)
 {
-    self->next = P2PI_MESSAGE_CALL;
+    self->next = P2PI_MESSAGE_VIEW_CHANGE;
     self->is_settled = 0;
 }
 
 /* Returns 1 if all other members have sent the same kind of message as this node. */
 static int
-members_agree(const p2pi_conference *self)
+members_agree(const p2pi_averager_protocol *self)
 {
-    const uint32_t ticket = self->next == P2PI_MESSAGE_OPENING ? ticket_of(self) : 0;
+    const uint32_t view_hash = self->next == P2PI_MESSAGE_OPENING ? view_hash_of(self) : 0;
 
     for (size_t r = 0; r < self->nodes; r++) {
         const p2pi_averager_message *message = &self->messages[r];
         const int abstains = self->next == P2PI_MESSAGE_VOTE && message->kind == P2PI_MESSAGE_MISSING;
 
-        if (is_partner(self, r) && !abstains && (message->kind != self->next || message->ticket != ticket))
+        if (is_partner(self, r) && !abstains && (message->kind != self->next || message->view_hash != view_hash))
             return 0;
     }
     return 1;
@@ -249,7 +252,7 @@ members_agree(const p2pi_conference *self)
 typedef p2p_status records_fn(p2pi_slices *slices, size_t page, size_t sender, p2pi_reader in);
 
 static p2p_status
-read_records(p2pi_conference *self, records_fn *read)
+read_records(p2pi_averager_protocol *self, records_fn *read)
 {
     p2p_status st = P2P_OK;
 
@@ -261,20 +264,20 @@ read_records(p2pi_conference *self, records_fn *read)
 }
 
 static int
-commit(p2pi_conference *self)
+commit(p2pi_averager_protocol *self)
 {
     self->is_settled &= memcmp(self->is_member, self->is_heard, self->nodes) == 0;
     if (is_step(self->task)) {
-        const uint64_t hop = p2pi_message_hash(self->lineage.history, p2pi_channel_round(self->channel));
+        const uint64_t hop = p2pi_message_hash(self->version.history, p2pi_channel_round(self->channel));
 
-        p2pi_slices_commit(self->slices, self->lineage.steps++);
-        self->history = self->lineage.history = p2pi_message_hash_nodes(hop, self->is_member, self->nodes);
+        p2pi_slices_commit(self->slices, self->version.steps++);
+        self->history = self->version.history = p2pi_message_hash_nodes(hop, self->is_member, self->nodes);
     }
     return P2P_AVERAGER_DONE;
 }
 
 static p2p_status
-read_opening(p2pi_conference *self, int *event)
+read_opening(p2pi_averager_protocol *self, int *event)
 {
     p2p_status st;
 
@@ -294,10 +297,10 @@ read_opening(p2pi_conference *self, int *event)
     return P2P_OK;
 }
 
-/* ---- reading: roll calls */
+/* ---- reading: view changes */
 
 static size_t
-count_heard(const p2pi_conference *self, const uint8_t *is_in)
+count_heard(const p2pi_averager_protocol *self, const uint8_t *is_in)
 {
     size_t count = 0;
 
@@ -307,49 +310,49 @@ count_heard(const p2pi_conference *self, const uint8_t *is_in)
 }
 
 static int
-is_unanimous(const p2pi_conference *self)
+is_unanimous(const p2pi_averager_protocol *self)
 {
     const uint32_t audience = audience_of(self);
 
     for (size_t r = 0; r < self->nodes; r++)
         if (self->is_heard[r] &&
-            (self->messages[r].kind != P2PI_MESSAGE_CALL || self->messages[r].audience != audience))
+            (self->messages[r].kind != P2PI_MESSAGE_VIEW_CHANGE || self->messages[r].audience != audience))
             return 0;
     return 1;
 }
 
 static void
-choose_members(p2pi_conference *self, p2pi_roll roll)
+choose_members(p2pi_averager_protocol *self, p2pi_view_decision decision)
 {
     memcpy(self->is_member, self->is_chosen, self->nodes);
-    self->is_settled = roll.is_uniform;
-    self->history = roll.history;
+    self->is_settled = decision.is_uniform;
+    self->history = decision.history;
     p2pi_slices_assign(self->slices, self->is_member);
 }
 
 /* The program of an outdated node changes its state without a mean. That state counts only if the leader fails. */
 static int
-follow(p2pi_conference *self, p2pi_roll roll)
+follow(p2pi_averager_protocol *self, p2pi_view_decision decision)
 {
-    self->is_behind = roll.history != self->lineage.history;
-    self->claim = self->is_behind ? self->claim : P2PI_CLAIM_FULL;
-    switch (roll.action) {
-    case P2PI_ROLL_GIVE:
+    self->is_behind = decision.history != self->version.history;
+    self->priority = self->is_behind ? self->priority : P2PI_PRIORITY_FULL;
+    switch (decision.action) {
+    case P2PI_VIEW_GIVE:
         keep_notes(self, self->is_chosen);
         self->next = P2PI_MESSAGE_STATE;
         return P2P_AVERAGER_GIVE;
-    case P2PI_ROLL_DONE:
-        choose_members(self, roll);
+    case P2PI_VIEW_DONE:
+        choose_members(self, decision);
         for (size_t r = 0; r < self->nodes; r++)
             self->is_chosen[r] &= self->messages[r].task == self->task;
         keep_notes(self, self->is_chosen);
         return P2P_AVERAGER_DONE;
-    case P2PI_ROLL_OPEN:
-        choose_members(self, roll);
+    case P2PI_VIEW_OPEN:
+        choose_members(self, decision);
         self->next = P2PI_MESSAGE_OPENING;
         return P2PI_AVERAGER_CONTINUES;
-    case P2PI_ROLL_OUTDATED:
-        p2pi_conference_renounce(self);
+    case P2PI_VIEW_OUTDATED:
+        p2pi_protocol_renounce(self);
         p2pi_slices_discard(self->slices);
         memset(self->is_chosen, 0, self->nodes);
         keep_notes(self, self->is_chosen);
@@ -360,7 +363,7 @@ follow(p2pi_conference *self, p2pi_roll roll)
 }
 
 static p2p_status
-read_states(p2pi_conference *self)
+read_states(p2pi_averager_protocol *self)
 {
     p2p_status st = P2P_OK;
 
@@ -372,12 +375,12 @@ read_states(p2pi_conference *self)
 
 /* A node without neighbours continues only if they have left, and if it has taken part in all their steps. */
 static p2p_status
-read_calls(p2pi_conference *self, int *event)
+read_view_changes(p2pi_averager_protocol *self, int *event)
 {
     const int is_alone = self->nodes > 1 && count_heard(self, self->is_heard) == 0;
     const p2pi_others others = is_alone ? p2pi_channel_others(self->channel) : P2PI_OTHERS_REMAIN;
     const p2p_status st = read_states(self);
-    p2pi_roll roll;
+    p2pi_view_decision decision;
 
     if (p2pi_taking_is_complete(&self->taking))
         *event = P2P_AVERAGER_TAKE;
@@ -385,19 +388,19 @@ read_calls(p2pi_conference *self, int *event)
         (is_alone && others == P2PI_OTHERS_REMAIN))
         return st;
     p2pi_taking_clear(&self->taking);
-    roll = p2pi_roll_decide(self->messages, self->nodes, self->rank, self->is_chosen);
-    if (roll.action == P2PI_ROLL_LOST || (is_alone && (self->is_behind || others == P2PI_OTHERS_WENT_ON)))
-        return p2pi_conference_lost(self);
-    *event = follow(self, roll);
+    decision = p2pi_view_change_decide(self->messages, self->nodes, self->rank, self->is_chosen);
+    if (decision.action == P2PI_VIEW_LOST || (is_alone && (self->is_behind || others == P2PI_OTHERS_WENT_ON)))
+        return p2pi_protocol_lost(self);
+    *event = follow(self, decision);
     return P2P_OK;
 }
 
 /* ---- reading: all hops */
 
 static p2p_status
-open_messages(p2pi_conference *self)
+open_messages(p2pi_averager_protocol *self)
 {
-    self->messages[self->rank] = own_call(self);
+    self->messages[self->rank] = own_view_change(self);
     for (size_t r = 0; r < self->nodes; r++) {
         if (r == self->rank)
             continue;
@@ -411,18 +414,18 @@ open_messages(p2pi_conference *self)
 }
 
 p2p_status
-p2pi_conference_read(p2pi_conference *self, int *event)
+p2pi_protocol_read(p2pi_averager_protocol *self, int *event)
 {
     const p2p_status st = open_messages(self);
 
     *event = P2PI_AVERAGER_CONTINUES;
-    if (st != P2P_OK || self->next == P2PI_MESSAGE_CALL)
-        return st == P2P_OK ? read_calls(self, event) : st;
+    if (st != P2P_OK || self->next == P2PI_MESSAGE_VIEW_CHANGE)
+        return st == P2P_OK ? read_view_changes(self, event) : st;
     if (self->next == P2PI_MESSAGE_STATE) {
         if (self->giving.sent == self->giving.len || count_heard(self, self->is_chosen) == 0)
-            call_roll(self);
+            begin_view_change(self);
     } else if (!members_agree(self))
-        call_roll(self);
+        begin_view_change(self);
     else if (self->next == P2PI_MESSAGE_OPENING)
         return read_opening(self, event);
     else if (self->next == P2PI_MESSAGE_SLICE) {

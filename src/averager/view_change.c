@@ -1,4 +1,4 @@
-#include "averager/roll.h"
+#include "averager/view_change.h"
 
 /* A set of nodes has one bit for each pair of a task and a condition. */
 #define CURRENT(task) (1u << (task))
@@ -14,9 +14,9 @@ enum {
 };
 
 static int
-has_called(const p2pi_averager_message *message)
+is_view_change(const p2pi_averager_message *message)
 {
-    return message->kind == P2PI_MESSAGE_CALL;
+    return message->kind == P2PI_MESSAGE_VIEW_CHANGE;
 }
 
 static size_t
@@ -25,7 +25,7 @@ count_equal(const p2pi_averager_message *messages, size_t nodes, uint64_t histor
     size_t count = 0;
 
     for (size_t r = 0; r < nodes; r++)
-        count += has_called(&messages[r]) && messages[r].lineage.history == history;
+        count += is_view_change(&messages[r]) && messages[r].version.history == history;
     return count;
 }
 
@@ -33,12 +33,12 @@ static int
 is_better(const p2pi_averager_message *messages, size_t nodes, const p2pi_averager_message *a,
           const p2pi_averager_message *b)
 {
-    if (a->claim != b->claim)
-        return a->claim < b->claim;
-    if (a->lineage.steps != b->lineage.steps)
-        return a->lineage.steps > b->lineage.steps;
-    return a->lineage.history != b->lineage.history &&
-           count_equal(messages, nodes, a->lineage.history) > count_equal(messages, nodes, b->lineage.history);
+    if (a->priority != b->priority)
+        return a->priority < b->priority;
+    if (a->version.steps != b->version.steps)
+        return a->version.steps > b->version.steps;
+    return a->version.history != b->version.history &&
+           count_equal(messages, nodes, a->version.history) > count_equal(messages, nodes, b->version.history);
 }
 
 static const p2pi_averager_message *
@@ -47,7 +47,7 @@ leader_of(const p2pi_averager_message *messages, size_t nodes)
     const p2pi_averager_message *leader = NULL;
 
     for (const p2pi_averager_message *other = messages; other < messages + nodes; other++)
-        if (has_called(other) && (leader == NULL || is_better(messages, nodes, other, leader)))
+        if (is_view_change(other) && (leader == NULL || is_better(messages, nodes, other, leader)))
             leader = other;
     return leader;
 }
@@ -55,53 +55,53 @@ leader_of(const p2pi_averager_message *messages, size_t nodes)
 static unsigned
 set_of(const p2pi_averager_message *message, uint64_t history)
 {
-    if (!has_called(message))
+    if (!is_view_change(message))
         return 0;
-    return message->lineage.history == history ? CURRENT(message->task) : OUTDATED(message->task);
+    return message->version.history == history ? CURRENT(message->task) : OUTDATED(message->task);
 }
 
 /* Returns the nodes that act, and sets their action and the nodes that it concerns. */
 static unsigned
-apply_rules(unsigned present, p2pi_roll_action *action, unsigned *chosen)
+apply_rules(unsigned present, p2pi_view_action *action, unsigned *chosen)
 {
     const int is_needed = (present & ALL_CURRENT) == CURRENT(P2P_TASK_LEAVE) && present > ALL_CURRENT;
 
     if ((present & GIVERS) && (present & TAKERS)) {
-        *action = P2PI_ROLL_GIVE;
+        *action = P2PI_VIEW_GIVE;
         *chosen = TAKERS;
         return GIVERS;
     }
     if ((present & GIVERS) && !is_needed) {
-        *action = P2PI_ROLL_DONE;
+        *action = P2PI_VIEW_DONE;
         *chosen = ALL_CURRENT;
         return GIVERS;
     }
-    *action = P2PI_ROLL_OPEN;
+    *action = P2PI_VIEW_OPEN;
     return *chosen = present & GATHERERS ? GATHERERS : STEPPERS;
 }
 
-p2pi_roll
-p2pi_roll_decide(const p2pi_averager_message *messages, size_t nodes, size_t rank, uint8_t *is_chosen)
+p2pi_view_decision
+p2pi_view_change_decide(const p2pi_averager_message *messages, size_t nodes, size_t rank, uint8_t *is_chosen)
 {
     const p2pi_averager_message *leader = leader_of(messages, nodes);
     unsigned present = 0, lower = 0, actors, chosen, own;
-    p2pi_roll roll = { .action = P2PI_ROLL_LOST };
+    p2pi_view_decision decision = { .action = P2PI_VIEW_LOST };
 
-    if (leader == NULL || leader->claim == P2PI_CLAIM_NONE)
-        return roll;
-    roll.history = leader->lineage.history;
+    if (leader == NULL || leader->priority == P2PI_PRIORITY_NONE)
+        return decision;
+    decision.history = leader->version.history;
     for (size_t r = 0; r < nodes; r++) {
         lower = r == rank ? present : lower;
-        present |= set_of(&messages[r], roll.history);
+        present |= set_of(&messages[r], decision.history);
     }
-    own = set_of(&messages[rank], roll.history);
-    roll.is_uniform = present <= ALL_CURRENT && !(present & CURRENT(P2P_TASK_LEAVE));
-    actors = apply_rules(present, &roll.action, &chosen);
+    own = set_of(&messages[rank], decision.history);
+    decision.is_uniform = present <= ALL_CURRENT && !(present & CURRENT(P2P_TASK_LEAVE));
+    actors = apply_rules(present, &decision.action, &chosen);
     for (size_t r = 0; r < nodes; r++)
-        is_chosen[r] = (set_of(&messages[r], roll.history) & chosen) != 0;
+        is_chosen[r] = (set_of(&messages[r], decision.history) & chosen) != 0;
     if (own & LATE_STEPPERS)
-        roll.action = P2PI_ROLL_OUTDATED;
-    else if (!(own & actors) || (roll.action == P2PI_ROLL_GIVE && (lower & GIVERS)))
-        roll.action = P2PI_ROLL_AGAIN;
-    return roll;
+        decision.action = P2PI_VIEW_OUTDATED;
+    else if (!(own & actors) || (decision.action == P2PI_VIEW_GIVE && (lower & GIVERS)))
+        decision.action = P2PI_VIEW_AGAIN;
+    return decision;
 }
