@@ -118,11 +118,11 @@ libkernels_la_SOURCES += \
 	%D%/kernels/float_kernels.c %D%/kernels/float_kernels.h %D%/kernels/float_kernels.inc \
 	%D%/kernels/hadamard.c %D%/kernels/hadamard.h \
 	%D%/kernels/halves.c %D%/kernels/halves.h \
+	%D%/kernels/inspection.c %D%/kernels/inspection.h %D%/kernels/inspection.inc \
 	%D%/kernels/outer_product.c %D%/kernels/outer_product.h %D%/kernels/outer_product.inc \
 	%D%/kernels/packed_values.c %D%/kernels/packed_values.h %D%/kernels/packed_values.inc \
 	%D%/kernels/real_lists.c %D%/kernels/reals.c %D%/kernels/reals.h \
 	%D%/kernels/support.c %D%/kernels/support.h \
-	%D%/kernels/survey.c %D%/kernels/survey.h %D%/kernels/survey.inc \
 	%D%/kernels/symbol_kernels.inc \
 	%D%/kernels/top_collect.c %D%/kernels/top_collect.h %D%/kernels/top_collect.inc \
 	%D%/kernels/top_collect_x86.c \

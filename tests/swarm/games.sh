@@ -42,7 +42,7 @@ affine() {
 }
 check "firms find their equilibrium" affine
 
-# The checkpoints are from the first survey, from a later one, and from between two surveys.
+# The checkpoints are from the first calibration, from a later one, and from between two calibrations.
 resumes() {
     set -- --quiet --force --transport inproc --nodes 4 --topology ring --problem matrix-game --method cold-vi
     "$P2POPT" run "$@" --rounds 150 --output whole >log || return 1

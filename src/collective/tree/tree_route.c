@@ -8,26 +8,26 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The first byte of a message. MAP continues with the number of the survey and the bits of the map. */
+/* The first byte of a message. MAP continues with the number of the discovery and the bits of the map. */
 enum { MAP = 1, UP, DOWN };
 enum { MAP_HEAD = 1 + sizeof(uint32_t) };
 
 typedef enum {
-    SURVEYING,  /* the map is not complete */
-    GATHERING,  /* the node waits for its children */
-    EXPECTING,  /* it waits for its parent */
-    DELIVERING, /* it has the message of the root, and waits until all nodes have it */
-    BROKEN      /* the next round begins a survey */
+    DISCOVERING, /* the map is not complete */
+    GATHERING,   /* the node waits for its children */
+    EXPECTING,   /* it waits for its parent */
+    DELIVERING,  /* it has the message of the root, and waits until all nodes have it */
+    BROKEN       /* the next round begins a discovery */
 } tree_phase;
 
 /* The state for checkpoints has no pointers. */
 typedef struct {
     p2p_tree tree;
     uint32_t phase;
-    uint32_t survey;      /* 1 + the round in which the last one began; 0: there was none */
+    uint32_t discovery;   /* 1 + the round in which the last one began; 0: there was none */
     uint32_t unsent;      /* MAP or DOWN: the next hop sends this message; 0: none */
     uint32_t rounds_left; /* DELIVERING: until the delivery. Else: until the node gives up the tree */
-    uint32_t is_stale;    /* DELIVERING: a survey follows the delivery */
+    uint32_t is_stale;    /* DELIVERING: a discovery follows the delivery */
     uint32_t down_len;
 } tree_state;
 
@@ -52,7 +52,7 @@ enter(tree_route *self, tree_phase phase)
 static void
 begin_wave(tree_route *self)
 {
-    P2PI_ASSERT(self->s->phase == SURVEYING || self->s->phase == DELIVERING);
+    P2PI_ASSERT(self->s->phase == DISCOVERING || self->s->phase == DELIVERING);
     for (size_t j = 0; j < self->map.group->degree; j++)
         self->awaited[j] = self->relative[j] == P2PI_CHILD;
     enter(self, GATHERING);
@@ -61,7 +61,7 @@ begin_wave(tree_route *self)
 static void
 begin_tree(tree_route *self)
 {
-    P2PI_ASSERT(self->s->phase == SURVEYING);
+    P2PI_ASSERT(self->s->phase == DISCOVERING);
     self->s->tree = p2pi_tree_map_span(&self->map, self->relative);
     begin_wave(self);
     self->call.begin(self->call.self, &self->s->tree);
@@ -69,16 +69,16 @@ begin_tree(tree_route *self)
 
 /* The message of the root may end the run, so a node that has it first delivers it, and passes it on. */
 static void
-join_survey(tree_route *self, uint32_t survey)
+join_discovery(tree_route *self, uint32_t discovery)
 {
     if (self->s->phase == DELIVERING) {
         self->s->is_stale = 1;
         return;
     }
-    self->s->survey = survey;
+    self->s->discovery = discovery;
     self->s->unsent = MAP;
     p2pi_tree_map_begin(&self->map);
-    enter(self, SURVEYING);
+    enter(self, DISCOVERING);
 }
 
 /* The message of the root is in self->down. It needs these hops to reach the deepest nodes. */
@@ -97,14 +97,14 @@ pass_down(tree_route *self, size_t len, size_t hops)
 
 /* An edge outside a tree of all nodes may fail and return without effect. */
 static bool
-needs_survey(tree_route *self)
+needs_discovery(tree_route *self)
 {
     const p2pi_group *g = self->map.group;
     bool needs = self->s->phase == BROKEN;
 
     for (size_t j = 0; j < g->degree; j++) {
         const p2pi_group_member *edge = &g->member[j];
-        const bool is_needed = self->relative[j] != P2PI_NO_RELATIVE || self->s->phase == SURVEYING;
+        const bool is_needed = self->relative[j] != P2PI_NO_RELATIVE || self->s->phase == DISCOVERING;
 
         if (edge->alive && (edge->fresh || !self->was_alive[j]))
             needs |= is_needed || self->s->tree.nodes < g->nodes;
@@ -143,7 +143,7 @@ post_map(p2p_collective *c)
     uint8_t *out = self->out;
 
     out[0] = MAP;
-    memcpy(out + 1, &self->s->survey, sizeof self->s->survey);
+    memcpy(out + 1, &self->s->discovery, sizeof self->s->discovery);
     memcpy(out + MAP_HEAD, self->map.bits, self->map.bytes);
     post(c, out, MAP_HEAD + self->map.bytes, P2PI_NO_RELATIVE);
 }
@@ -176,8 +176,8 @@ tree_send(p2p_collective *c, p2p_view x, int change)
         return p2p_fail(P2P_EINVAL, "p2p_send: P2P_TREE gets its messages from its functions: send p2p_nothing");
     if ((st = p2pi_hop_use(&c->comm->hop, c->used, P2PI_TO_ALL)) != P2P_OK)
         return st;
-    if (needs_survey(self))
-        join_survey(self, c->comm->group.round + 1);
+    if (needs_discovery(self))
+        join_discovery(self, c->comm->group.round + 1);
     if (s->unsent == MAP)
         post_map(c);
     else if (s->phase == GATHERING && memchr(self->awaited, 1, c->comm->group.degree) == NULL)
@@ -191,12 +191,12 @@ tree_send(p2p_collective *c, p2p_view x, int change)
 /* ---- receiving */
 
 static uint32_t
-survey_of(p2pi_message map)
+discovery_of(p2pi_message map)
 {
-    uint32_t survey;
+    uint32_t discovery;
 
-    memcpy(&survey, map.bytes + 1, sizeof survey);
-    return survey;
+    memcpy(&discovery, map.bytes + 1, sizeof discovery);
+    return discovery;
 }
 
 static p2p_status
@@ -210,7 +210,7 @@ accept_message(p2pi_transfer *transfer, size_t member, p2pi_message message)
     if ((kind == UP && message.len <= 1 + self->call.longest_up) ||
         (kind == DOWN && message.len <= 1 + self->call.longest_down) ||
         (kind == MAP && message.len == MAP_HEAD + self->map.bytes &&
-         survey_of(message) - 1 <= transfer->group->round))
+         discovery_of(message) - 1 <= transfer->group->round))
         return P2P_OK;
     return p2p_fail(P2P_EPROTO, "tree: an invalid message of kind %u and %zu bytes", kind, message.len);
 }
@@ -225,10 +225,10 @@ kind_from(const p2p_collective *c, size_t j)
 static void
 take_map(tree_route *self, p2pi_message map)
 {
-    P2PI_ASSERT(map.len == MAP_HEAD + self->map.bytes && survey_of(map) > 0);
-    if (survey_of(map) > self->s->survey)
-        join_survey(self, survey_of(map));
-    if (survey_of(map) == self->s->survey && self->s->phase == SURVEYING &&
+    P2PI_ASSERT(map.len == MAP_HEAD + self->map.bytes && discovery_of(map) > 0);
+    if (discovery_of(map) > self->s->discovery)
+        join_discovery(self, discovery_of(map));
+    if (discovery_of(map) == self->s->discovery && self->s->phase == DISCOVERING &&
         p2pi_tree_map_merge(&self->map, map.bytes + MAP_HEAD))
         self->s->unsent = MAP;
 }
@@ -241,7 +241,7 @@ take_wave(p2p_collective *c, size_t j)
     const tree_state *s = self->s;
     const p2pi_message message = c->used->message[j];
 
-    P2PI_ASSERT(s->phase != SURVEYING);
+    P2PI_ASSERT(s->phase != DISCOVERING);
     P2PI_ASSERT(message.bytes[0] == UP || (message.bytes[0] == DOWN && message.len <= 1 + self->call.longest_down));
     if (message.bytes[0] == DOWN) {
         if (s->phase != EXPECTING || self->relative[j] != P2PI_PARENT)
@@ -283,10 +283,10 @@ tree_end_hop(p2p_collective *c, size_t hop)
     for (size_t j = 0; j < c->comm->group.degree; j++)
         if (kind_from(c, j) == MAP)
             take_map(self, c->used->message[j]);
-    for (size_t j = 0; j < c->comm->group.degree && s->phase != SURVEYING; j++)
+    for (size_t j = 0; j < c->comm->group.degree && s->phase != DISCOVERING; j++)
         if (kind_from(c, j) > MAP && !take_wave(c, j))
             s->phase = BROKEN;
-    if (s->phase == SURVEYING && p2pi_tree_map_is_complete(&self->map))
+    if (s->phase == DISCOVERING && p2pi_tree_map_is_complete(&self->map))
         begin_tree(self);
     count_down(self);
     return P2P_OK;
@@ -329,7 +329,7 @@ open_state(tree_route *self, p2pi_comm *comm, const char *name)
     return P2P_OK;
 }
 
-/* The first tree needs no survey, because an empty map has no edge that is down. */
+/* The first tree needs no discovery, because an empty map has no edge that is down. */
 static p2p_status
 tree_open(p2p_collective *c, const p2p_collective_config *config)
 {

@@ -2,7 +2,7 @@
 
 #include "compress/coding/bits.h"
 #include "compress/kernels/compress_kernels.h"
-#include "compress/kernels/survey.h"
+#include "compress/kernels/inspection.h"
 #include "compress/matrix_shape.h"
 
 #include <p2popt/random.h>
@@ -136,7 +136,7 @@ transpose(const double *from, size_t rows, size_t cols, double *to)
 p2p_status
 p2pi_low_rank_take(p2pi_low_rank *self, p2p_view x, const p2p_env *env)
 {
-    if (p2pi_norm_survey_of(x, P2PI_NORM_NONE).found & P2PI_SCAN_NONFINITE)
+    if (p2pi_inspection_of(x, P2PI_NORM_NONE).found & P2PI_SCAN_NONFINITE)
         return p2pi_clean_input(x, self->value); /* fails and names the entry */
     if (self->drops && p2pi_low_rank_is_whole(self, env))
         p2p_vec_zero(self->v);

@@ -87,13 +87,13 @@ uint8_t *p2pi_pipeline_write_head(const p2pi_pipeline_work *p, const p2pi_pipeli
 void p2pi_pipeline_complete_echo(p2pi_echo *echo, const uint8_t *head, size_t len, size_t n);
 
 /**
- * The message of what was measured, dim entries: any code; or, if it returns 1, fields of one width. With a survey
+ * The message of what was measured, dim entries: any code; or, if it returns 1, fields of one width. With an inspection
  * that has only begun, values are looked at on the way, and 1 says that there was nothing to clean. echo may be NULL.
  */
 void p2pi_pipeline_write_symbols(const p2pi_pipeline_work *p, p2pi_pipeline_content *m, size_t dim, uint8_t *buf,
                                  size_t *len, p2pi_echo *echo);
 int p2pi_pipeline_write_fields(const p2pi_pipeline_work *p, p2pi_pipeline_content *m, size_t dim,
-                               p2pi_norm_survey *survey, uint8_t *buf, size_t *len);
+                               p2pi_inspection *inspection, uint8_t *buf, size_t *len);
 
 /** Whether counts of dense symbols show that their sparse form is not shorter; else *sparse, *code are the latter's.
  */

@@ -23,16 +23,16 @@ p2pi_pipeline_begin(p2pi_pipeline_work *p, const p2p_env *env)
 
 /* Compute the statistics that a quantiser needs before it measures the values. Returns findings as p2pi_scan. */
 static int
-survey_values(p2pi_quantiser *q, p2p_view y)
+inspect_values(p2pi_quantiser *q, p2p_view y)
 {
-    p2pi_norm_survey survey;
+    p2pi_inspection inspection;
 
-    if (q->vt->survey != NULL)
-        return q->vt->survey(q, y);
-    survey = p2pi_norm_survey_of(y, q->norm);
-    if (!(survey.found & P2PI_SCAN_NONFINITE))
-        q->norm_found = p2pi_norm_survey_result(&survey, y);
-    return survey.found;
+    if (q->vt->inspect != NULL)
+        return q->vt->inspect(q, y);
+    inspection = p2pi_inspection_of(y, q->norm);
+    if (!(inspection.found & P2PI_SCAN_NONFINITE))
+        q->norm_found = p2pi_inspection_result(&inspection, y);
+    return inspection.found;
 }
 
 static p2p_status
@@ -40,7 +40,7 @@ clean(const p2pi_pipeline_work *p, p2p_view *x)
 {
     const p2p_vec copy = { p->clean, x->dim, x->type };
     const int all = p->s == NULL;
-    int found = all ? survey_values(p->q, *x) : p2pi_norm_survey_of(*x, P2PI_NORM_NONE).found;
+    int found = all ? inspect_values(p->q, *x) : p2pi_inspection_of(*x, P2PI_NORM_NONE).found;
 
     if (found & P2PI_SCAN_NONFINITE)
         return p2pi_clean_input(*x, copy); /* fails and names the entry */
@@ -48,7 +48,7 @@ clean(const p2pi_pipeline_work *p, p2p_view *x)
         p2pi_clean(*x, copy);
         *x = p2p_view_of(copy);
         if (all)
-            survey_values(p->q, *x);
+            inspect_values(p->q, *x);
     }
     return P2P_OK;
 }
@@ -115,7 +115,7 @@ p2pi_pipeline_prepare(p2pi_pipeline_work *p, p2p_view x, const p2p_env *env, p2p
     if ((st = p2pi_pipeline_begin(p, env)) != P2P_OK || (st = pick_clean(p, x, m)) != P2P_OK)
         return st;
     if (p->q != NULL && p->s != NULL)
-        survey_values(p->q, m->values);
+        inspect_values(p->q, m->values);
     return p->q != NULL && m->n > 0 ? p2pi_pipeline_measure(p, m) : P2P_OK;
 }
 

@@ -63,12 +63,12 @@ static int
 encode_at_once(p2pi_pipeline_work *p, p2p_view x, uint8_t *buf, size_t *len)
 {
     p2pi_pipeline_content m = { p->flags, x.dim, x.dim, p2pi_quantiser_scales(p->q, x.dim), x };
-    p2pi_norm_survey survey = { p->q->norm, 0, { 0 } };
+    p2pi_inspection inspection = { p->q->norm, 0, { 0 } };
 
     if (p2pi_scan(p2pi_part_of(x, 0, x.dim < P2PI_CHUNK ? x.dim : P2PI_CHUNK)) != 0 ||
-        !p2pi_pipeline_write_fields(p, &m, x.dim, &survey, buf, len))
+        !p2pi_pipeline_write_fields(p, &m, x.dim, &inspection, buf, len))
         return 0;
-    p->q->norm_found = p2pi_norm_survey_result(&survey, x);
+    p->q->norm_found = p2pi_inspection_result(&inspection, x);
     if (p2pi_pipeline_measure(p, &m) != P2P_OK || (!p->fixed_layout && codes_are_zero(p, &m)))
         return 0;
     p2pi_pipeline_write_head(p, &m, buf);

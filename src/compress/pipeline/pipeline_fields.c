@@ -126,7 +126,7 @@ pack_part(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, size_t fr
 
 int
 p2pi_pipeline_write_fields(const p2pi_pipeline_work *p, p2pi_pipeline_content *m, size_t dim,
-                           p2pi_norm_survey *survey, uint8_t *buf, size_t *len)
+                           p2pi_inspection *inspection, uint8_t *buf, size_t *len)
 {
     const unsigned width = p2pi_bit_length(p->q->highest);
     unsigned needed;
@@ -145,7 +145,7 @@ p2pi_pipeline_write_fields(const p2pi_pipeline_work *p, p2pi_pipeline_content *m
     at = fields = at + P2PI_FIELDS_HEAD;
     for (size_t from = 0, n; from < m->symbols; from += n) {
         n = p2pi_chunk_length(m->symbols, from);
-        if (survey != NULL && p2pi_norm_survey_add(survey, p2pi_part_of(m->values, from, n)) != 0)
+        if (inspection != NULL && p2pi_inspection_add(inspection, p2pi_part_of(m->values, from, n)) != 0)
             return 0;
         at = pack_part(p, m, from, n, &t, at);
     }

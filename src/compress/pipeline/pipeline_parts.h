@@ -13,7 +13,7 @@
 
 #include "compress/coding/index_section.h"
 #include "compress/coding/value_section.h"
-#include "compress/kernels/survey.h"
+#include "compress/kernels/inspection.h"
 #include "compress/operand.h"
 
 /* ---- sparsifiers */
@@ -102,7 +102,7 @@ typedef struct p2pi_quantiser_vt {
      * Instead of finding a norm: look at all entries of the y that measure is given next, which may have denormals.
      * Returns findings as p2pi_scan; after UNCLEAN it is called again with these as 0.
      */
-    int (*survey)(p2pi_quantiser *self, p2p_view y);
+    int (*inspect)(p2pi_quantiser *self, p2p_view y);
     /**
      * Scales of y, rounded to their wire format (infinite if they do not fit it), and parameters that follow the
      * data. NULL: y is not looked at.

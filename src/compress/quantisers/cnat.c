@@ -50,7 +50,7 @@ chunk_of(p2p_view y, size_t at)
 
 /* -0 is as good as 0 here. */
 static int
-cnat_survey(p2pi_quantiser *self, p2p_view y)
+cnat_inspect(p2pi_quantiser *self, p2p_view y)
 {
     fields *f = self->work;
     uint32_t lowest = UINT32_MAX, highest;
@@ -138,7 +138,7 @@ cnat_dequantise(const p2pi_quantiser *self, const uint32_t *symbol, size_t at, p
 
 static const p2pi_quantiser_vt cnat_quantiser = {
     .open = cnat_open,
-    .survey = cnat_survey,
+    .inspect = cnat_inspect,
     .measure = cnat_measure,
     .quantise = cnat_quantise,
     .quantise_bytes = cnat_quantise_bytes,

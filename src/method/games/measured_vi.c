@@ -7,7 +7,7 @@ static const double LIMIT = 0.35;  /* of the step size times L_i */
 static const double GROWTH = 1.05; /* of the step size in a round */
 static const double LEAST_STEP = 1e-15;
 
-enum { EVERY = 25, SHARE = 8 }; /* a survey comes after max(EVERY, round / SHARE) rounds */
+enum { EVERY = 25, SHARE = 8 }; /* a calibration comes after max(EVERY, round / SHARE) rounds */
 enum { PERIOD = 4, HALVINGS_MAX = 8 };
 
 /* The notes begin with these maxima. X and G of each block follow, then the weights, and then the vote. */
@@ -15,16 +15,16 @@ enum { FIRST_RATE, MEAN_SPEED, LAST_SPEED, SCALARS };
 
 /* The rounds since the last restart. */
 typedef struct {
-    double number, round; /* of the survey after which it began; 0: the node has not seen its beginning */
+    double number, round; /* of the calibration after which it began; 0: the node has not seen its beginning */
     p2p_vec x_begin, d_begin, x_mean;
     p2p_duals *d_mean;
 } vi_epoch;
 
-/* The watch over the progress, in periods of PERIOD surveys. */
+/* The watch over the progress, in periods of PERIOD calibrations. */
 typedef struct {
     double halvings;      /* of all step sizes */
     double speed, before; /* the largest one of this period, and of the previous one */
-    double circles;       /* surveys of this period in which the iterates have circled */
+    double circles;       /* calibrations of this period in which the iterates have circled */
 } vi_brake;
 
 struct p2pi_measured_vi {
@@ -41,15 +41,15 @@ struct p2pi_measured_vi {
     p2p_vec s;
 
     /* This round. Only `receive` changes the state, so that a checkpoint can repeat the round. */
-    uint32_t survey, phase; /* number of the last survey, from 1; rounds since it began */
-    float step;             /* a_i; 0: the node has no weights, and stands still */
+    uint32_t calibration, phase; /* number of the last calibration, from 1; rounds since it began */
+    float step;                  /* a_i; 0: the node has no weights, and stands still */
     p2pi_step_trials search;
     p2p_vec at_x, next, point, own_step, other_step, first_weights;
 };
 
 /* ---- the schedule */
 
-/* A survey has a probe in phase 0. The maxima spread for two diameters, and the decisions travel in the next phase. */
+/* A calibration has a probe in phase 0. The maxima spread for two diameters, and the decisions travel in the next phase. */
 static uint32_t
 last_phase(const p2p_context *m)
 {
@@ -62,14 +62,14 @@ find_phase(p2pi_measured_vi *self, const p2p_context *m)
     const uint32_t least = last_phase(m) + 1 > EVERY ? last_phase(m) + 1 : EVERY;
     uint32_t begin = 0;
 
-    self->survey = 1;
+    self->calibration = 1;
     for (uint32_t length; m->round - begin >= (length = begin / SHARE > least ? begin / SHARE : least);
          begin += length)
-        self->survey++;
+        self->calibration++;
     self->phase = m->round - begin;
 }
 
-/* Between surveys, only a node that has rejoined has new notes. */
+/* Between calibrations, only a node that has rejoined has new notes. */
 static int
 publishes(const p2pi_measured_vi *self, const p2p_context *m)
 {
@@ -329,7 +329,7 @@ restart(p2pi_measured_vi *self, p2p_context *m)
     self->remembers = 0;
 }
 
-/* ---- surveys */
+/* ---- calibrations */
 
 static void
 measure_speeds(p2pi_measured_vi *self, p2p_context *m)
@@ -353,11 +353,11 @@ measure_speeds(p2pi_measured_vi *self, p2p_context *m)
  * steps than L_i suggests. The iterates show this by circles that do not shrink.
  */
 static void
-watch_progress(vi_brake *self, uint32_t survey, double speed, int circles)
+watch_progress(vi_brake *self, uint32_t calibration, double speed, int circles)
 {
     self->speed = fmax(self->speed, speed);
     self->circles += circles;
-    if (survey % PERIOD != 0)
+    if (calibration % PERIOD != 0)
         return;
     if (self->before > 0 && self->speed >= self->before && 2 * self->circles >= PERIOD)
         self->halvings = fmin(HALVINGS_MAX, self->halvings + 1);
@@ -375,7 +375,7 @@ decide(p2pi_measured_vi *self)
     const int circles = 2 * p2pi_note_value(notes, MEAN_SPEED) < p2pi_note_value(notes, LAST_SPEED);
     const double rate = p2pi_note_value(notes, FIRST_RATE);
 
-    watch_progress(&self->brake, self->survey, p2pi_note_value(notes, LAST_SPEED), circles);
+    watch_progress(&self->brake, self->calibration, p2pi_note_value(notes, LAST_SPEED), circles);
     if (has_weights(self, draft))
         p2pi_weights_adapt(&self->weights, measured, weights_in(self, draft));
     else
@@ -385,7 +385,7 @@ decide(p2pi_measured_vi *self)
 
 /* An epoch also ends after a third of the run, so that its mean forgets the start. */
 static void
-end_survey(p2pi_measured_vi *self, p2p_context *m)
+end_calibration(p2pi_measured_vi *self, p2p_context *m)
 {
     const double number = self->epoch.number;
     const int restarts = number > 0 && vote_in(own_notes(self, m)) == number;
@@ -393,7 +393,7 @@ end_survey(p2pi_measured_vi *self, p2p_context *m)
     if (restarts)
         restart(self, m);
     if (restarts || number == 0 || m->round - self->epoch.round > m->round / 3.0)
-        begin_epoch(self, m, self->survey);
+        begin_epoch(self, m, self->calibration);
 }
 
 static p2p_status
@@ -422,7 +422,7 @@ receive_round(void *instance, p2p_context *m)
     else if (self->phase + 1 == last_phase(m))
         decide(self);
     else if (self->phase == last_phase(m))
-        end_survey(self, m);
+        end_calibration(self, m);
     return P2P_OK;
 }
 

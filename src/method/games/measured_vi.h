@@ -9,8 +9,9 @@
  *     s_i = sum_j W_ij (e_i - e_j) / max(a_i w_i, a_j w_j)
  *     d_i <- d_i + dual s_i
  *
- * In rounds that all nodes know, a survey floods some maxima. They give the new weights, and decide whether x and d
- * restart from their means, and whether all step sizes are halved. The nodes stand still during the first survey, which also finds the first step size. After a
+ * In rounds that all nodes know, a calibration floods some maxima. They give the new weights, and decide whether x and d
+ * restart from their means, and whether all step sizes are halved. The nodes stand still during the first calibration,
+ * which also finds the first step size. After a
  * failure, nodes may see different maxima. This costs only speed, because each edge uses the numbers that both of its
  * ends have published (notes.h).
  *

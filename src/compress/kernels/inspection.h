@@ -2,27 +2,27 @@
  * What every message begins with: one read of a vector that finds entries to refuse or to clean, and on the way the
  * norm that a quantiser wants.
  */
-#ifndef P2PI_SURVEY_H
-#define P2PI_SURVEY_H
+#ifndef P2PI_INSPECTION_H
+#define P2PI_INSPECTION_H
 
 #include <p2popt/vector.h>
 
 typedef enum { P2PI_NORM_NONE, P2PI_NORM_1, P2PI_NORM_2, P2PI_NORM_INF } p2pi_norm;
 
-/** A survey of the parts of a vector, one after the other. */
+/** An inspection of the parts of a vector, one after the other. */
 typedef struct {
     p2pi_norm norm;
     int found;      /* p2pi_scan of all parts */
     double sum[16]; /* canonical accumulators; the largest magnitude is in the first */
-} p2pi_norm_survey;
+} p2pi_inspection;
 
 /** Add the next part: a multiple of 16 entries, unless it is the last. Returns what is found so far. */
-int p2pi_norm_survey_add(p2pi_norm_survey *self, p2p_view part);
+int p2pi_inspection_add(p2pi_inspection *self, p2p_view part);
 
-/** Survey a whole vector. */
-p2pi_norm_survey p2pi_norm_survey_of(p2p_view x, p2pi_norm norm);
+/** Inspect a whole vector. */
+p2pi_inspection p2pi_inspection_of(p2p_view x, p2pi_norm norm);
 
-/** The norm of x, of which this is the survey; as p2p_vec_norm1 and its like. */
-double p2pi_norm_survey_result(p2pi_norm_survey *self, p2p_view x);
+/** The norm of x, of which this is the inspection; as p2p_vec_norm1 and its like. */
+double p2pi_inspection_result(p2pi_inspection *self, p2p_view x);
 
 #endif
