@@ -11,9 +11,8 @@
  *
  * In rounds that all nodes know, a calibration floods some maxima. They give the new weights, and decide whether x and d
  * restart from their means, and whether all step sizes are halved. The nodes stand still during the first calibration,
- * which also finds the first step size. After a
- * failure, nodes may see different maxima. This costs only speed, because each edge uses the numbers that both of its
- * ends have published (notes.h).
+ * which also finds the first step size. After a failure, nodes may see different maxima. This costs only speed, because
+ * each edge uses the numbers that both of its ends have published (notes.h).
  *
  * Sources: Malitsky, Tam, "A first-order algorithm for decentralised min-max problems", arXiv:2308.11876, has a fixed
  * step size and no compression. The restarts follow Applegate et al., NeurIPS 2021, arXiv:2106.04756.
