@@ -27,7 +27,8 @@ enum {
     P2P_ADAPTIVE = 2048,   /* its state is a statistic, not a compression error, so it may be nested */
     P2P_TRACKED = 1024,    /* receivers keep memory too: a receiver opens one compressor for each sender */
     P2P_CORRELATED = 8192, /* not linear, but all nodes omit the same entries, so their errors add up */
-    P2P_REDUCIBLE = 4096   /* goes over an all-reduce: who is on the way adds parts without decoding them */
+    P2P_REDUCIBLE = 4096,  /* supports all-reduce: intermediate nodes add encoded messages without decoding them */
+    P2P_MAX_NORM = 16384   /* it quantises relative to the largest magnitude, so no entry of its error exceeds that */
 };
 
 /** Shape of the vector a compressor is opened for. */

@@ -38,6 +38,7 @@ void
 p2pi_inherit_info(p2pi_codec *c)
 {
     c->info = c->operand[0]->info;
+    c->info.constants.traits &= ~(unsigned)P2P_MAX_NORM; /* the operand may get other entries than x */
     c->info.constants.bias = c->info.constants.variance = NAN;
     c->info.stages = 1;
     c->info.stage[0] = (p2pi_stage){ P2PI_REDUCE_NONE, 0, 0, 0 };

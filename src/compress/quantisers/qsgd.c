@@ -43,6 +43,8 @@ qsgd_constants(p2pi_quantiser *self, const quantisation *w)
         p2pi_unbiased(k, fmin(b / (4 * s * s), w->norm == NORM_2 ? sqrt(b) / s : (1 + sqrt(b)) / (2 * s)));
     else if (w->round == ROUND_NEAR && w->norm == NORM_INF)
         p2pi_contractive(k, 4 * s * s / (4 * s * s + b - 1));
+    if (w->norm == NORM_INF)
+        k->traits |= P2P_MAX_NORM;
 }
 
 static p2p_status

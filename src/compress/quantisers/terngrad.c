@@ -25,7 +25,7 @@ terngrad_open(p2pi_quantiser *self)
     self->largest = 2;
     self->signed_codes = 1;
     self->norm = P2PI_NORM_INF;
-    self->constants.traits = P2P_RANDOM;
+    self->constants.traits = P2P_RANDOM | P2P_MAX_NORM;
     if (o->clip == 0)
         p2pi_unbiased(&self->constants, (sqrt((double)self->shape.dim) - 1) / 2);
     self->scales = 1;

@@ -106,7 +106,7 @@ use_constants_of_paper(dore *self, p2p_context *m)
         return st;
     if (up <= 4)
         p2pi_if_auto(&self->base.lam, 0.1);
-    limit = strncmp(spec, "qinf", 4) == 0 || strncmp(spec, "terngrad", 8) == 0 ? 1.6 : 0.8;
+    limit = c->traits & P2P_MAX_NORM ? 1.6 : 0.8;
     p2pi_if_auto(&self->eta, self->variance < limit && !p2pi_reaches_worst_case(c) ? 1 : 0);
     p2pi_if_auto(&self->beta, 1);
     return P2P_OK;

@@ -116,9 +116,11 @@ END_TEST
 static const struct {
     const char *compressor;
     double lam, eta;
-} dore_defaults[] = {
-    { "qinf:bits=1", 0.1, 1 }, { "randk:k=12", 0.1, 1 }, { "randk:k=10", 0.1, 0 }, { "randk:k=2", 0.05, 0 }
-};
+} dore_defaults[] = { { "qinf:bits=1", 0.1, 1 },
+                      { "qsgd:norm=inf,levels=1", 0.1, 1 },
+                      { "randk:k=12", 0.1, 1 },
+                      { "randk:k=10", 0.1, 0 },
+                      { "randk:k=2", 0.05, 0 } };
 
 START_TEST(dore_has_the_constants_of_its_paper_if_they_are_stable)
 {
