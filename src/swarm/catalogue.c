@@ -23,7 +23,15 @@
 static p2p_status
 method_spec(const char *text, p2p_spec *out)
 {
-    return p2pi_spec_read("method", p2pi_method_entry, text, out, &(size_t){ 0 });
+    const p2p_status st = p2pi_spec_read("method", p2pi_method_entry, text, out, &(size_t){ 0 });
+
+    if (st != P2P_OK)
+        return st;
+    if (p2pi_method_row(out)->traits & (P2P_METHOD_EXACT | P2P_METHOD_SEARCH))
+        out->traits |= P2P_SPEC_EXACT;
+    if (p2pi_method_row(out)->traits & P2P_METHOD_EXACT_IF_LOSSLESS)
+        out->traits |= P2P_SPEC_EXACT_IF_LOSSLESS;
+    return P2P_OK;
 }
 
 static p2p_status

@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -58,12 +59,6 @@ spectral_gap(p2p_swarm *swarm)
 }
 
 static int
-method_is(const slow_run *run, const char *name)
-{
-    return strcmp(p2p_swarm_spec(run->swarm, "method")->row->name, name) == 0;
-}
-
-static int
 has_minibatches(const slow_run *run)
 {
     return strcmp(p2p_swarm_get(run->swarm, "batch"), "0") != 0;
@@ -82,26 +77,15 @@ has_exact_method(const slow_run *run)
            p2p_topology_traits(topology) == 0;
 }
 
-static int
-method_is_among(const slow_run *run, const char *const *names)
-{
-    while (*names != NULL && !method_is(run, *names))
-        names++;
-    return *names != NULL;
-}
-
-/* The method has an error floor even with full gradients. */
-static int
+/* The verdict of a run uses the same traits of the method. */
+static bool
 is_inexact(const slow_run *run)
 {
-    static const char *const always[] = { "dgd",      "choco",         "choco-opt",     "squarm",       "deepsqueeze",
-                                          "one-peer", "sgp",           "robust-gossip", "robust-choco", "local-sgd",
-                                          "fedcom",   "qsparse-local", "d-eg",          "local-eg",     NULL };
-    static const char *const with_compression[] = { "dqsgd",    "dcgd", "dcgd+",  "ef-sgd", "ec-sgd",
-                                                    "liec-sgd", "cafe", "cafe-s", NULL };
+    const unsigned method = p2p_swarm_spec(run->swarm, "method")->traits;
 
-    return method_is_among(run, always) || (method_is_among(run, with_compression) &&
-                                            (p2p_swarm_spec(run->swarm, "compressor")->traits & P2P_SPEC_COMPRESSES));
+    if (method & P2P_SPEC_EXACT_IF_LOSSLESS)
+        return p2p_swarm_spec(run->swarm, "compressor")->traits & P2P_SPEC_COMPRESSES;
+    return !(method & P2P_SPEC_EXACT);
 }
 
 /* Returns 0 if the run has no error floor. */
@@ -116,7 +100,7 @@ explain_floor(const slow_run *run, FILE *out)
         terminal_line(
             out, "slow: the noise of minibatches limits the accuracy. Try --batch 0, or a step size that decays");
     else if (is_inexact(run))
-        terminal_line(out, "slow: the method %s is not exact, so more rounds help only above its error floor. Try %s",
+        terminal_line(out, "slow: the method %s is not exact, so an error floor may limit the accuracy. Try %s",
                       p2p_swarm_spec(run->swarm, "method")->row->name,
                       has_exact_method(run) ? "--method auto, which chooses an exact one" : "a smaller step size");
     else

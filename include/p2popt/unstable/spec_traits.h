@@ -27,7 +27,10 @@ enum {
     P2P_SPEC_NO_INTERCEPT = 1 << 14, /* problem: an option switches the intercept off */
     P2P_SPEC_PROCESSES = 1 << 15,    /* transport: each node is a process */
     P2P_SPEC_PORTS = 1 << 16,        /* transport: each node listens on a port */
-    P2P_SPEC_SIMULATED = 1 << 17     /* transport: the clock is virtual */
+    P2P_SPEC_SIMULATED = 1 << 17,    /* transport: the clock is virtual */
+    /* method: it converges to the optimum with full gradients and the mean. The second one: only without compression */
+    P2P_SPEC_EXACT = 1 << 18,
+    P2P_SPEC_EXACT_IF_LOSSLESS = 1 << 19
 };
 
 /** A parsed spec. */
