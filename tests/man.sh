@@ -89,7 +89,7 @@ for page in "$man"/*.[157]; do
     "$helpers/extract-examples" "$page" >script
     [ -s script ] || continue
     mkdir "$name"
-    (cd "$name" && sh -ex ../script) >log 2>&1 </dev/null
+    (cd "$name" && "$helpers/with-free-ports" ../script) >log 2>&1 </dev/null
     status=$?
     tail -n 15 log >out
     result $status "the examples of $name run"
