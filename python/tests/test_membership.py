@@ -3,7 +3,6 @@
 import logging
 import os
 import signal
-import time
 
 import numpy as np
 import pytest
@@ -75,11 +74,15 @@ def test_a_pause_disconnects_no_node():
 
 @pytest.mark.parametrize("method, topology", [("sgd", "complete"), ("sgd", "star"), ("dgd", "path")])
 def test_a_mean_leaves_out_the_nodes_that_do_not_ask(method, topology):
+    arrivals = context.Semaphore(0)
+
     def node(swarm):
         (model, optimizer), means = replica(swarm), []
         for step in range(4):
-            if swarm.rank == 3:
-                time.sleep(0.2)  # the other nodes ask or abstain first
+            if swarm.rank == 3:  # the other nodes come to each step first
+                assert all(arrivals.acquire(timeout=PATIENCE) for _ in range(3))
+            else:
+                arrivals.release()
             if swarm.rank >= step:
                 means.append(optimizer.mean(swarm.rank).item())
             train(model, optimizer, swarm.rank, [step])
@@ -121,15 +124,21 @@ def test_a_killed_node_returns_with_the_current_model(method, topology, state):
     def node(swarm, seed=0, killed=False):
         model, optimizer = replica(swarm, seed)
         first, first_accuracy = optimizer.round, accuracy(model)
-        while optimizer.round < 200:
-            optimizer.param_groups[0]["lr"] = 0.05 * (1 - optimizer.round / 200)
+
+        def step(rate):
+            """Return True if all four nodes have taken part."""
+            optimizer.param_groups[0]["lr"] = rate
             train(model.train(), optimizer, swarm.rank, [optimizer.round])
             if killed and (swarm.rank, optimizer.round) == (0, 20):
                 os.kill(os.getpid(), signal.SIGKILL)
-            # The nodes slow down until the fourth one is back.
-            if optimizer.mean(swarm.rank) != 1.5 and optimizer.round >= 40:
+            return optimizer.mean(swarm.rank) == 1.5
+
+        # The last 160 steps begin when the fourth node is back, however long that takes.
+        while not step(0.05 if optimizer.round < 40 else 0) or optimizer.round < 40:
+            if optimizer.round >= 40:
                 missed.set()
-                time.sleep(0.2)
+        for left in range(160, 0, -1):
+            assert step(0.05 * left / 200)
         optimizer.leave()
         return first, first_accuracy, accuracy(model), flat(model)
 
@@ -139,7 +148,7 @@ def test_a_killed_node_returns_with_the_current_model(method, topology, state):
         assert missed.wait(PATIENCE)
         with Process(node, swarm.replace(rank=0), 7) as restarted:
             first, first_accuracy, accuracies, models = zip(*(n.result() for n in [restarted, *nodes[1:]]))
-    assert 40 <= first[0] < 200 and first_accuracy[0] > 0.9
+    assert first[0] >= 40 and first_accuracy[0] > 0.9
     assert accuracies == pytest.approx([undisturbed] * 4, abs=0.005)
     assert np.ptp(models, axis=0).max() <= (0 if method == "sgd" else 0.01)
 

@@ -115,17 +115,19 @@ killed() {
     pid=$!
     started="$started $pid"
     wait_for 60 test -s killed/node-3.checkpoint.previous || return 1
-    kill -9 $pid
-    wait $pid 2>/dev/null
-    wait_for 60 gone killed || return 1
+    nodes=$(cat /proc/$pid/task/$pid/children)
+    [ -n "$nodes" ] && kill_and_wait $pid || return 1
+    # The nodes die with their starter.
+    for node in $nodes; do
+        wait_for 60 has_ended "$node" || return 1
+    done
     # A node that is killed between its two renames has only the previous checkpoint.
     round=$(round_of killed/node-3.checkpoint.previous) &&
         run $common --rounds $((round + 110)) --checkpoint killed --resume --output killed.resumed >killed.json &&
         run $common --rounds $((round + 110)) --output killed.whole >whole.json &&
         cmp killed.resumed/solution.npy killed.whole/solution.npy
 }
-# No node writes there any more: they die with their starter.
-gone() { before=$(cksum "$1"/*) && sleep 0.3 && [ "$before" = "$(cksum "$1"/*)" ]; }
+kill_and_wait() { kill -9 "$1" && ends "$1" 60 && [ "$status" != none ]; }
 round_of() { od -An -tu4 -j24 -N4 "$1" | tr -d ' '; }
 check "a swarm that was killed resumes" killed
 
@@ -191,14 +193,15 @@ back() {
     node 0 && first=$pid
     node 1 && second=$pid
     node 2
-    wait_for 60 test -s back/node-2.checkpoint.previous && kill -9 $pid && round=$(round_of back/node-2.checkpoint) ||
-        return 1
+    wait_for 60 test -s back/node-2.checkpoint.previous && kill_and_wait $pid || return 1
+    [ -e back/node-2.checkpoint ] && newest=checkpoint || newest=checkpoint.previous
+    round=$(round_of back/node-2.$newest)
     node 2 --resume
     wait_for 60 grep -q "node 0 is \(up\|back\)" 2.err && wait_for 60 grep -q "node 1 is \(up\|back\)" 2.err &&
         said 2.err "joining a swarm that is in its rounds" "continues from its state after round $round" || return 1
     third=$pid
     # As a service is, with the arguments it had: what is in the folder does not keep it from the swarm.
-    kill -9 $second
+    kill_and_wait $second || return 1
     node 1 && second=$pid
     wait_for 60 grep -q "node 0 is \(up\|back\)" 1.err && wait_for 60 grep -q "node 2 is \(up\|back\)" 1.err ||
         return 1
@@ -221,6 +224,7 @@ back() {
 node() {
     rank=$1
     shift
+    rm -f "$rank.err" # a wait must not find the lines of an earlier start
     "$P2POPT" node --swarm swarm.yaml --rank "$rank" --allow-missing \
         --certificate "s/node-$rank.cert_secret" --checkpoint back \
         --checkpoint-every 100 --control "control-$rank" "$@" >"$rank.out" 2>"$rank.err" &
