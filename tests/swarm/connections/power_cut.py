@@ -3,6 +3,7 @@
 The servers get no end of its connections. Argument: "relay", or "forwarder" for a forwarded port before each node.
 """
 
+import contextlib
 import re
 import socket
 import subprocess
@@ -25,7 +26,9 @@ def copy(source, target, pair):
         if pair not in dead:
             target.shutdown(socket.SHUT_WR)
     except OSError:
-        pass
+        if pair not in dead:  # a reset must reach the other end too
+            with contextlib.suppress(OSError):
+                target.shutdown(socket.SHUT_RDWR)
 
 
 def join(*pair):
@@ -74,17 +77,26 @@ def serve(handler, *arguments):
 def start(rank, name):
     command = f"p2popt node --swarm swarm/swarm.yaml --certificate swarm/node-{rank}.cert_secret {listen[rank]}"
     nodes.append(subprocess.Popen(command.split(), stderr=open(name, "w")))
+    nodes[-1].log = name
 
 
-def wait_for(text, name):
+def wait_for(pattern, name, running):
+    """A node that has ended, for example because its port was taken, fails the test at once."""
     deadline = time.monotonic() + 120
-    while text not in Path(name).read_text():
-        assert time.monotonic() < deadline, f"{name} lacks {text!r}:\n{Path(name).read_text()[-2000:]}"
+    while not re.search(pattern, Path(name).read_text()):
+        if time.monotonic() > deadline or any(node.poll() is not None for node in running):
+            for node in nodes:
+                print(
+                    f"{node.log}, exit status {node.poll()}:",
+                    *Path(node.log).read_text().splitlines()[-10:],
+                    sep="\n",
+                )
+            sys.exit(f"{name} lacks {pattern!r}")
         time.sleep(0.1)
 
 
 init = "p2popt init --nodes 2 --output swarm --force --method cold --problem quadratic --rounds 1000000"
-init += " --round-timeout 1 --round-timeout-most 2 --connect-timeout 120"
+init += " --round-timeout 1 --round-timeout-most 2 --connect-timeout 120 --report-every 5"
 if sys.argv[1] == "relay":
     listen = ["", ""]
     subprocess.run((init + 2 * f" --host relay://127.0.0.1:{serve(relay)}").split(), check=True)
@@ -98,12 +110,13 @@ else:
 try:
     start(0, "zero.log")
     start(1, "one.log")
-    wait_for("\nround ", "zero.log")
+    wait_for("\nround ", "zero.log", nodes)
     dead.update(pairs)
     nodes[1].kill()
     nodes[1].wait()
     start(1, "again.log")
-    wait_for("node 1 is back", "zero.log")
+    # Only this log is new. Under load, node 0 may have logged a return before the cut.
+    wait_for("node 0 is (up|back) from round(.|\n)*\nround ", "again.log", [nodes[0], nodes[2]])
 finally:
     for node in nodes:
         node.kill()
