@@ -9,6 +9,7 @@
 #include <math.h>
 #include <p2popt/unstable/data_details.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #define COUNT(array) ((int)(sizeof array / sizeof *array))
 #define OPTIONS "label=kind,missing=mean,scale="
@@ -389,6 +390,7 @@ START_TEST(sites_with_different_results_do_not_start)
 }
 END_TEST
 
+enum { STRIDE = 16 }; /* each case damages every 16th byte, so that it stays far below its time limit */
 static size_t damaged_byte, damaged_len;
 static uint32_t damager;
 
@@ -396,7 +398,7 @@ static int
 damage(message *l)
 {
     if (l->from == damager && l->packet->len > P2PI_HEADER_BYTES + damaged_byte) {
-        damaged_len = l->packet->len - P2PI_HEADER_BYTES;
+        damaged_len = MAX(damaged_len, l->packet->len - P2PI_HEADER_BYTES);
         l->packet->bytes[P2PI_HEADER_BYTES + damaged_byte] ^= damaged_byte % 2 ? 0xff : 0x01;
     }
     return 1;
@@ -405,9 +407,10 @@ damage(message *l)
 /* A wrong byte in a sum or in the result is refused, or all nodes that begin use the same valid schema. */
 START_TEST(any_wrong_byte_is_survived)
 {
-    damager = _i == 0 ? 0 : 2;
-    for (damaged_byte = 0, damaged_len = 1; damaged_byte < damaged_len; damaged_byte++) {
-        if (damaged_byte > 0)
+    damager = _i < STRIDE ? 0 : 2;
+    damaged_len = STRIDE;
+    for (damaged_byte = (size_t)_i % STRIDE; damaged_byte < damaged_len; damaged_byte += STRIDE) {
+        if (damaged_byte >= STRIDE)
             close_sites();
         describe_sites("topology=path", "standard");
         meddle = damage;
@@ -447,7 +450,7 @@ column_statistics_suite(void)
     tcase_add_test(tc, a_site_with_a_rare_level_does_not_wait_long);
     tcase_add_loop_test(tc, all_sites_learn_of_other_units, 0, 2);
     tcase_add_test(tc, sites_with_different_results_do_not_start);
-    tcase_add_loop_test(tc, any_wrong_byte_is_survived, 0, 2);
+    tcase_add_loop_test(tc, any_wrong_byte_is_survived, 0, 2 * STRIDE);
     suite_add_tcase(suite, tc);
     return suite;
 }
