@@ -97,6 +97,9 @@ check-long gcc,check-portable clang,check-quick gcc,check-valgrind gcc,lint"
 try .ci/run
 check "the demo runs without the packages of the tests" "$(cd "$work" && echo demo*)" "demo-came-first"
 check "the tests find a package that was installed after the demo" "$status $last" "0 8 passed, 0 failed"
+check "CI prints the seconds of the demo, of the builds and of each check" \
+    "$(echo "$said" | sed -n 's/^== \([^:]*\):.* [0-9]\{1,3\} s$/\1/p' | paste -s -d ,)" \
+    "make all,tools/setup demo,make all,quick,tools/setup check,make test-programs,quick,claims,bench,lint,abi,sanitize,clang,long"
 check "CI repeats no work" "$done" "build clang,build gcc,build sanitize,check sanitize,check-abi gcc,check-bench gcc,\
 check-claims gcc,check-long gcc,check-portable clang,check-quick gcc,lint"
 try tools/setup check
@@ -137,7 +140,7 @@ check "check-all installs torch and zig from conda-forge, once" "$status $last: 
     "0 15 passed, 0 failed: micromamba --override-channels -c conda-forge pytorch-cpu,\
 micromamba --override-channels -c conda-forge zig=0.15"
 check "and names each skipped test" "$(echo "$said" | grep 'frameworks: skipped')" "frameworks: skipped b: no GPU"
-check "and counts it" "$(echo "$said" | grep '== frameworks: [0-9]')" "== frameworks: 1 passed, 0 failed, 1 skipped"
+check "and counts it" "$(echo "$said" | grep -c '^== frameworks: 1 passed, 0 failed, 1 skipped, ')" 1
 rm -r "$work/tree/build/conda-forge"
 try env FRAMEWORKS=/opt/torch tools/setup check-all frameworks
 check "FRAMEWORKS replaces the installation" "$done" "check-frameworks /opt/torch"

@@ -1,27 +1,30 @@
 # The checks of tools/setup, as jobs of one make in build/. They share -j, so no processor waits for the end of a check.
 # tools/setup has configured their folders, and has built the programs in the folder gcc.
-# NAME.out is the output of a check, and NAME.result has its numbers of passed and failed tests.
+# NAME.out is the output of a check, and NAME.result has its numbers of passed and failed tests, and its seconds.
 .PHONY: quick long valgrind abi bench claims frameworks launchers lint clang sanitize small arm64 systems wheels
+
+begin = @echo "== $@: testing" && date +%s >$@.clock
+seconds = $$(($$(date +%s) - $$(cat $@.clock)))
 
 # suites FOLDER ARGUMENTS-OF-MAKE: shows the line of each suite when the suite ends, and adds up these lines.
 # A make that fails or runs no test counts as a failure.
 define suites
-	@echo "== $@: testing"
+	$(begin)
 	+@{ $(MAKE) -C $(1) $(2) 2>&1; echo $$? >$@.status; } | tee $@.out | sed -unE 's/^(ok|FAIL|ERROR|XPASS|#:)/$@: &/p'
-	@awk -v status="$$(cat $@.status)" '/^(ok|FAIL) +[^ ]+ +[0-9]+ s +[0-9]+ tests/ { \
+	@awk -v seconds=$(seconds) -v status="$$(cat $@.status)" '/^(ok|FAIL) +[^ ]+ +[0-9]+ s +[0-9]+ tests/ { \
 			gsub(/,/, ""); for (k = 5; k < NF; k += 2) n[$$(k + 1)] += $$k } \
-		END { printf "%d passed, %d failed, %d skipped\n", n["tests"] - n["failed"], \
-			n["failed"] ? n["failed"] : status || !n["tests"], n["skipped"] }' $@.out >$@.result
+		END { printf "%d passed, %d failed, %d skipped, %d s\n", n["tests"] - n["failed"], \
+			n["failed"] ? n["failed"] : status || !n["tests"], n["skipped"], seconds }' $@.out >$@.result
 	@grep -q ' 0 failed' $@.result || grep -q '^FAIL' $@.out || tail -n 40 $@.out
 endef
 
 # tap COMMAND: shows and counts the lines of TAP that the command prints. A command that fails counts as a failure.
 define tap
-	@echo "== $@: testing"
+	$(begin)
 	+@{ $(1); } >$@.out 2>&1 || echo "not ok - $@ ends with status $$?" >>$@.out
 	@if grep -q '^not ok' $@.out; then tail -n 60 $@.out; else sed -n 's/^ok [0-9]* -/$@: ok  /p' $@.out; fi
-	@awk '/# SKIP/ { s++; next } /^ok/ { p++ } /^not ok/ { f++ } \
-		END { printf "%d passed, %d failed, %d skipped\n", p, f, s }' $@.out >$@.result
+	@awk -v seconds=$(seconds) '/# SKIP/ { s++; next } /^ok/ { p++ } /^not ok/ { f++ } \
+		END { printf "%d passed, %d failed, %d skipped, %d s\n", p, f, s, seconds }' $@.out >$@.result
 endef
 
 # skips LOG...: names each test that was skipped.
