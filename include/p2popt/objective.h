@@ -76,6 +76,7 @@ typedef struct {
     int converged; /* 0: the tolerance is missed. Without a tolerance: the solver has used all of config.iterations */
     double value;  /* f(x) with the common regulariser, or the saddle function. NaN: a game without a value */
     double residual, gradient_norm; /* |x - prox(x - g)| and |g| */
+    const char *warning; /* a constant line, if a regression without a penalty may have no minimiser; else NULL */
 } p2p_solver_result;
 
 /**

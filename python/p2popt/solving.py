@@ -248,6 +248,16 @@ def _warn_of_small_shares(shares: Any, is_byzantine: Any) -> None:
             warnings.warn(text(message), RuntimeWarning, stacklevel=3)
 
 
+def _warn_of_separation(objective: Any, result: Result) -> None:
+    count, x = ffi.new("size_t *"), {"data": pointer("double", result.x), "dim": result.x.size, "type": lib.P2P_F64}
+    problems = lib.p2p_objective_problems(objective, count)
+    residual = result.verdict.tolerance if result.verdict.measure == "residual" else 0
+    for problem in problems[0 : count[0]]:
+        if warning := text(lib.p2p_problem_fit_warning(problem, x, residual)):
+            warnings.warn(warning, RuntimeWarning, stacklevel=3)
+            return
+
+
 def solve(
     X: ArrayLike,
     y: ArrayLike,
@@ -309,6 +319,7 @@ def solve(
         _minimum(objective)  # only newton finds out by itself that a fit does not exist
     result = Result(run, objective, swarm, means)
     _warn_of_small_shares(result._shares, is_byzantine)
+    _warn_of_separation(objective, result)
     warn_unless_converged(result.verdict, result.rounds, stacklevel=2)
     if result.verdict.no_better and result._tolerated:
         warnings.warn("the result is no better than the start", RuntimeWarning, stacklevel=2)

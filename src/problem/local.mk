@@ -28,6 +28,7 @@ libcore_la_SOURCES += \
 	%D%/rvfl.c \
 	%D%/saddle.c \
 	%D%/sensing.c \
+	%D%/separation.c \
 	%D%/set_summary.c %D%/set_summary.h \
 	%D%/softmax.c \
 	%D%/tiny_gan.c

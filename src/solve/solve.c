@@ -45,6 +45,8 @@ describe(p2p_objective *self, const p2pi_solver_progress *progress, const double
         (st = p2pi_mean_residual(&self->mean, x, &result.residual, self->g, self->work)) != P2P_OK)
         return st;
     result.gradient_norm = p2p_vec_norm2(view(self->mean.dim, self->g));
+    for (size_t i = 0; i < self->mean.count && result.warning == NULL; i++)
+        result.warning = p2p_problem_fit_warning(self->mean.parts[i], view(self->mean.dim, x), config->tolerance);
     if (config->tolerance > 0)
         result.converged = result.residual <= config->tolerance;
     else

@@ -9,6 +9,7 @@
 #include "common/progress.h"
 #include "common/short_form.h"
 #include "common/study_command.h"
+#include "common/terminal.h"
 #include "run/model_output.h"
 
 #include <jansson.h>
@@ -357,6 +358,8 @@ solve(solution *s, const solve_request *r)
         print_json(s, r);
     else
         print_text(s, r, r->output != NULL && written == P2P_OK);
+    if (s->found.warning != NULL)
+        terminal_line(stderr, "%s solve: warning: %s", command_program, s->found.warning);
     if (written == P2P_OK && r->limits.tolerance > 0 && !s->found.converged)
         return p2p_fail(P2P_EDIVERGED, "%s is %.3g after %u iterations: the tolerance is %g",
                         has_residual(s) ? "the residual" : "|gradient|", s->found.residual,

@@ -37,6 +37,15 @@ P2P_API void p2p_node_fit(const p2p_node *self, p2p_fit *out);
  */
 P2P_API p2p_status p2p_objective_fit(p2p_objective *self, const double *x, p2p_fit *out);
 
+/**
+ * Test a logistic, Poisson or softmax regression without a penalty for separation, on the rows of this problem. See
+ * FITS THAT DO NOT EXIST in p2popt-regression(7).
+ *
+ * @param residual the tolerance on the gradient at which the search for x has ended. 0 or NaN: none.
+ * @return a constant line that says that the fit may not exist, or NULL.
+ */
+P2P_API const char *p2p_problem_fit_warning(const p2p_problem *problem, p2p_view x, double residual);
+
 /* ---- the table */
 
 /** A row of the table, in the units of the file. A number is NaN if the model does not have it. */

@@ -4,6 +4,7 @@
 #include "node/tables/tables_state.h"
 #include "problem/problems.h"
 
+#include <p2popt/unstable/statistics.h>
 #include <stdlib.h>
 
 /* Words of an entry of a sum until the columns are known. They reach from 1e-88 to 1e88. */
@@ -129,4 +130,14 @@ p2pi_tables_list(p2pi_tables *self, p2pi_checkpoints *checkpoints, uint32_t roun
     else
         len = p2pi_checkpoints_measure(checkpoints, round, columns_name);
     p2pi_checkpoints_add(checkpoints, columns_name, bytes, len);
+}
+
+void
+p2pi_tables_check_fit(const p2pi_tables *self, p2p_view x, const p2p_verdict *verdict)
+{
+    const double residual = verdict->measure == P2P_MEASURE_RESIDUAL ? verdict->tolerance : 0;
+    const char *warning = p2p_problem_fit_warning(self->loaded.problem, x, residual);
+
+    if (warning != NULL)
+        p2pi_node_log(self->node, 1, "%s", warning);
 }

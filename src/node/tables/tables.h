@@ -72,6 +72,8 @@ p2pi_change p2pi_tables_take(p2pi_tables *self, const p2pi_node_message *message
 double p2pi_tables_weigh(const p2pi_tables *self, const p2pi_absences *absences, double *mean_weight);
 /** Returns the error of a sent log that can no longer be written. */
 p2p_status p2pi_tables_sent_log_error(const p2pi_tables *self);
+/** The rounds have ended with the solution x. Log a warning if the fit may not exist. */
+void p2pi_tables_check_fit(const p2pi_tables *self, p2p_view x, const p2p_verdict *verdict);
 /** The node has ended. Append the totals of its messages to the sent log. */
 void p2pi_tables_end(p2pi_tables *self);
 
