@@ -140,7 +140,10 @@ line_search(smooth_search *s, int *moved)
     *moved = 0;
     for (length = 1; length > shortest; length /= 2) {
         p2p_vec_combine(vec(d, s->next), 1, view(d, s->x), length, view(d, s->step));
-        if ((st = p2pi_mean_evaluate(s->mean, s->next, &value, s->next_g, s->work)) != P2P_OK)
+        st = p2pi_mean_evaluate(s->mean, s->next, &value, s->next_g, s->work);
+        if (st == P2P_EDIVERGED) /* the step is so long that f overflows */
+            continue;
+        if (st != P2P_OK)
             return st;
         if (value <= s->value + 1e-4 * length * slope && -slope > rounding)
             break;

@@ -4,7 +4,7 @@
  *
  *     y = argmin_z  g'(z - x) + (z - x)'(H + tau D)(z - x) / 2 + psi(z)
  *
- * Each node solves this problem by FISTA with restarts, without messages. The damping tau falls if F has followed this
+ * Each node solves this problem without messages: by Cholesky if psi is 0, else by FISTA with restarts. The damping tau falls if F has followed this
  * model, and rises if it has not. D is the diagonal of the mean smoothness matrix. All lengths and eigenvalues are in its
  * metric, so the units of the columns do not matter. D is I if psi joins entries, as a ball does.
  *
@@ -17,6 +17,7 @@
 #include "problem/entry_prox.h"
 
 #include <float.h>
+#include <stdbool.h>
 #include <string.h>
 
 enum { DIM_MAX = 1024, INNER_MAX = 20000, INNER_LEAST = 200 };
@@ -158,6 +159,24 @@ extrapolate(proximal_newton *self, double *age)
     return length;
 }
 
+/* FISTA would need too many steps for correlated columns. Returns false if rounding has made the matrix indefinite. */
+static bool
+solve_exactly(proximal_newton *self, const p2p_context *m)
+{
+    const size_t d = self->dim;
+    const double *unit = self->unit.data;
+    double *matrix = self->matrix.data;
+
+    p2p_vec_copy(self->matrix, p2p_view_of(self->H));
+    for (size_t i = 0; i < d; i++)
+        matrix[i * d + i] += self->damping / (unit[i] * unit[i]);
+    p2p_vec_copy(self->z, p2p_view_of(self->g));
+    if (!p2pi_solve_positive(d, matrix, self->z.data))
+        return false;
+    p2p_vec_combine(self->y, 1, p2p_view_of(m->x), -1, p2p_view_of(self->z));
+    return true;
+}
+
 static p2p_status
 find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
 {
@@ -165,6 +184,8 @@ find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
     p2p_status st = P2P_OK;
     double age = 0;
 
+    if (!(p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) && solve_exactly(self, m))
+        return P2P_OK;
     p2p_vec_copy(self->y, p2p_view_of(m->x));
     p2p_vec_copy(self->z, p2p_view_of(m->x));
     for (int k = 0; k < limit && st == P2P_OK; k++) {
@@ -243,25 +264,47 @@ conclude(const void *instance, p2p_conclusion *out)
 
 /* ---- a round */
 
-static p2p_status
-send(void *instance, p2p_context *m)
+/* A node sends this value, without derivatives, for a trial point at which its f is larger or overflows. */
+static double
+value_limit(const proximal_newton *self)
 {
-    proximal_newton *self = instance;
-    const p2p_view y = p2p_view_of(self->damping > 0 ? self->y : m->x);
+    return 1e30 * (1 + fabs(self->value));
+}
+
+static p2p_status
+write_terms(proximal_newton *self, p2p_context *m, p2p_view y)
+{
     double *out = self->message.data, *upper = out + 1 + self->dim;
     const double *H = self->matrix.data;
-    p2p_status st;
+    p2p_status st = p2p_problem_value(m->problem, y, NULL, 0, out);
 
-    p2p_vec_zero(self->message);
-    if ((st = p2p_problem_value(m->problem, y, NULL, 0, out)) != P2P_OK ||
+    if (self->damping > 0 && (st == P2P_EDIVERGED || (st == P2P_OK && !(*out < value_limit(self))))) {
+        *out = value_limit(self);
+        return P2P_OK;
+    }
+    if (st != P2P_OK ||
         (st = p2p_problem_grad(m->problem, y, NULL, 0, (p2p_vec){ out + 1, self->dim, P2P_F64 })) != P2P_OK ||
         (st = p2p_problem_hessian(m->problem, y, self->matrix.data)) != P2P_OK)
         return st;
     for (size_t i = 0; i < self->dim; i++)
         for (size_t j = i; j < self->dim; j++)
             *upper++ = H[i * self->dim + j];
-    memcpy(upper, self->diagonal, self->dim * sizeof *upper);
-    upper[self->dim + m->setting->rank] = 1;
+    return P2P_OK;
+}
+
+static p2p_status
+send(void *instance, p2p_context *m)
+{
+    proximal_newton *self = instance;
+    const p2p_view y = p2p_view_of(self->damping > 0 ? self->y : m->x);
+    double *diagonal = (double *)self->message.data + 1 + self->dim + self->packed;
+    p2p_status st;
+
+    p2p_vec_zero(self->message);
+    if ((st = write_terms(self, m, y)) != P2P_OK)
+        return st;
+    memcpy(diagonal, self->diagonal, self->dim * sizeof *diagonal);
+    diagonal[self->dim + m->setting->rank] = 1;
     return p2p_send(m, self->sum, p2p_view_of(self->message));
 }
 
@@ -291,6 +334,8 @@ judge_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
     st = p2p_problem_regulariser(m->problem, p2p_view_of(self->y), &value);
     value += p2p_vec_get(p2p_view_of(self->message), 0);
     *ratio = self->damping == 0 || is_at_rounding(self) ? 1 : (self->value - value) / self->predicted;
+    if (self->damping > 0 && value > value_limit(self) / (2 * (double)m->setting->nodes))
+        *ratio = -1;
     if (*ratio > 0)
         move(self, m, value);
     return st;
