@@ -59,8 +59,8 @@ def run_pooled(work: Path) -> tuple[float, np.ndarray]:
     begun = time.process_time()
     table = pd.read_csv(work / "pooled.csv")
     labels = table.pop("y")
-    errors = Logit(labels, add_constant(table)).fit(disp=False).bse
-    return time.process_time() - begun, errors.values
+    estimates = Logit(labels, add_constant(table)).fit(disp=False).params
+    return time.process_time() - begun, estimates.values
 
 
 def main(tool: str, rows: int = 10**6) -> None:
@@ -68,9 +68,9 @@ def main(tool: str, rows: int = 10**6) -> None:
         work = Path(folder)
         write_tables(work, rows)
         seconds, peak = run_sites(os.path.abspath(tool), work)
-        yardstick, errors = run_pooled(work)
+        yardstick, estimates = run_pooled(work)
         model = json.loads((work / "0/model.json").read_text())
-    np.testing.assert_allclose([term["standard_error"] for term in model["statistics"]["terms"]], errors, rtol=1e-8)
+    np.testing.assert_allclose([term["estimate"] for term in model["statistics"]["terms"]], estimates, atol=1e-8)
     size, table = f"{rows} x {COLUMNS}", rows // SITES * (COLUMNS + 1) * 8
     print(f"row\tregression\tCPU of {SITES} sites, against statsmodels\t{size}\t{seconds:.3g}\ts\t{yardstick:.3g}\t0")
     print(f"row\tregression\tpeak of a node, against its table\t{size}\t{peak / 1e6:.3g}\tMB\t{table / 1e6:.3g}\t0")

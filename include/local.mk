@@ -5,7 +5,6 @@ p2poptinclude_HEADERS += \
 	include/p2popt/compressor.h \
 	include/p2popt/data.h \
 	include/p2popt/filter.h \
-	include/p2popt/fit.h \
 	include/p2popt/health.h \
 	include/p2popt/kernels.h \
 	include/p2popt/launch.h \

@@ -202,4 +202,4 @@ quadratic_swarm_SOURCES = %D%/local/quadratic_program.c %D%/local/quadratic_prog
 quadratic_swarm_LDADD = $(core_ldadd)
 %D%/python-extras.log: quadratic_swarm$(EXEEXT) charge$(EXEEXT) localise$(EXEEXT)
 
-EXTRA_DIST += %D%/regression %D%/study %D%/swarm/fits %D%/swarm/meeting %D%/swarm/sites %D%/wheel
+EXTRA_DIST += %D%/study %D%/swarm/fits %D%/swarm/meeting %D%/swarm/sites %D%/wheel

@@ -13,7 +13,6 @@
 #define P2POPT_METHOD_H
 
 #include <p2popt/compressor.h>
-#include <p2popt/fit.h>
 #include <p2popt/option.h>
 #include <p2popt/problem.h>
 #include <p2popt/status.h>
@@ -196,7 +195,6 @@ typedef struct {
     double value;                /* f(x), if there is a bound */
     size_t nodes;                /* whose data both numbers include */
     int converged;               /* further rounds will not change x. Only then can the bound end the run */
-    p2p_fit fit;                 /* if x is the solution of a regression; else fit.rows is 0 */
     p2p_view prices, warm_start; /* with P2P_METHOD_LOCAL: as in p2p_report. They belong to this node */
     int defers_checks;           /* with P2P_METHOD_CHECKED: the first optimality check would come too early */
 } p2p_conclusion;

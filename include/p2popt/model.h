@@ -5,7 +5,6 @@
 #ifndef P2POPT_MODEL_H
 #define P2POPT_MODEL_H
 
-#include <p2popt/fit.h>
 #include <p2popt/node.h>
 #include <p2popt/problem.h>
 
@@ -50,7 +49,6 @@ typedef struct {
     const uint32_t *observer; /* rank of the node that has reported `shares`; NULL: they are from a monitor */
     const char *aggregator;   /* spec; NULL: unknown */
     const char *attack;       /* of a test, see p2p_node_config; NULL: none */
-    const p2p_fit *fit;       /* at x, for the table of coefficients; NULL: the table has no errors */
 } p2p_training;
 
 /**

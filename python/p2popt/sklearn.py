@@ -14,9 +14,6 @@ The objectives are those of the classes with the same names in sklearn.linear_mo
 
 `fit` sets coef_, intercept_, n_iter_ (rounds), bits_ (payload per node) and verdict_ (a `p2popt.Verdict`). Its errors
 are those of `p2popt.solve`.
-
-LogisticRegression(C=math.inf) of two classes and Ridge(alpha=0) have no penalty. Their statistics_ is the table of
-coefficients, a `p2popt.Statistics` with standard errors and p-values. With a penalty it is None.
 """
 
 import dataclasses
@@ -70,13 +67,13 @@ class _LinearModel(BaseEstimator):
         return self.fit_intercept and self._is_penalised()
 
     def _with_names(self, X: Any) -> Any:
-        """Return X as a DataFrame if it was one, so that the table and the errors name its columns."""
+        """Return X as a DataFrame if it was one, so that the errors name its columns."""
         if sparse.issparse(X) or not hasattr(self, "feature_names_in_") or "pandas" not in sys.modules:
             return X
         return sys.modules["pandas"].DataFrame(X, columns=self.feature_names_in_)
 
     def _solve(self, X: Any, y: np.ndarray, problem: str, tolerance: float) -> tuple[np.ndarray, np.ndarray]:
-        """Return W and b. Centred features give the same model in fewer rounds, but another table."""
+        """Return W and b. Centred features give the same model in fewer rounds, but would hide an identifier."""
         mean = X.mean(0) if self._centres() and not sparse.issparse(X) else None
         problem += f",weights=samples,intercept={int(self.fit_intercept)}"
         with warnings.catch_warnings():
@@ -88,7 +85,6 @@ class _LinearModel(BaseEstimator):
             message = f"after {fit.rounds} rounds, {fit.verdict}: scale the features, or raise max_iter"
             warnings.warn(message, ConvergenceWarning, stacklevel=3)
         self.n_iter_, self.bits_, self.verdict_ = fit.rounds, fit.bits, fit.verdict
-        self.statistics_ = None if self._is_penalised() else fit.model.statistics
         W, b = fit.model.arrays
         return W, b if mean is None else b - W @ mean
 

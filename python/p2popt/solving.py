@@ -16,7 +16,7 @@ from ._library import ffi, lib, pointer, sized, text
 from ._swarm_run import SwarmRun
 from .errors import Diverged, Error, InvalidArgument, NotSupported, check, new
 from .model import Model
-from .swarm import Swarm, canonical_spec
+from .swarm import Swarm
 from .topology import Topology
 from .verdict import warn_unless_converged
 
@@ -178,7 +178,7 @@ class Result:
 
     @functools.cached_property
     def model(self) -> Model:
-        """The model at x, which predicts for new rows. `model.statistics` is its table of coefficients."""
+        """The model at x, which predicts for new rows. `model.statistics` has its coefficients, without p-values."""
         if self._model_error is not None:
             raise self._model_error
         spec = ffi.new("char[]", self._problem.encode())
@@ -200,9 +200,7 @@ class Result:
             training.reached = lib.P2P_TOLERANCE_MISSED
         if np.size(self.x) != (dim := lib.p2p_objective_dim(self._objective)):
             raise InvalidArgument(f"x has {np.size(self.x)} entries: expected {dim}")
-        x, fit = pointer("double", self.x), ffi.new("p2p_fit *")
-        check(lib.p2p_objective_fit(self._objective, x, fit))
-        training.fit = fit
+        x = pointer("double", self.x)
         return Model(new("p2p_model", lib.p2p_model_new, _first_problem(self._objective), x, training))
 
     def frame(self) -> "pandas.DataFrame":
@@ -297,7 +295,9 @@ def solve(
         InvalidArgument: a shape, a spec or a setting is invalid, or a number is not finite. Or the regression has no
             penalty, and a column of a DataFrame identifies the rows, as in SHORT FORM of p2popt-data(7).
         NotSupported: the method does not fit the problem or the other settings.
-        Diverged: the iterates have diverged, or a regression without a penalty has no unique solution.
+        Diverged: the iterates have diverged.
+
+    A RuntimeWarning reports that a fit without a penalty may not exist; see p2popt-regression(7).
     """
     nodes = node_count(nodes, settings.get("topology"))
     problem = for_table(problem)
@@ -308,15 +308,13 @@ def solve(
     swarm = Swarm(nodes, problem=problem).replace(**settings)
     is_byzantine = byzantine_flags(byzantine, len(swarm))
     objective, means = objective_of(X, y, swarm, is_byzantine), column_means(X)
-    if is_plain := lib.p2p_problem_is_plain_fit(_first_problem(objective)):
+    if lib.p2p_problem_is_plain_fit(_first_problem(objective)):
         refuse_identifiers(X)
     if notice := text(lib.p2p_problem_notice(_first_problem(objective))):
         _logger.info("%s", notice)
     if "method" not in settings:
         _choose(swarm, objective, settings, transport)
     run = SwarmRun(swarm, objective, transport, byzantine, is_byzantine, start_model(start, X, objective))
-    if is_plain and canonical_spec(swarm, "method") != "newton":
-        _minimum(objective)  # only newton finds out by itself that a fit does not exist
     result = Result(run, objective, swarm, means)
     _warn_of_small_shares(result._shares, is_byzantine)
     _warn_of_separation(objective, result)

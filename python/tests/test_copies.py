@@ -82,8 +82,8 @@ def test_a_process_pool_returns_a_result():
 
 
 def test_a_table_of_coefficients_can_be_copied(clone):
-    table = solve("logistic", method="newton").model.statistics
-    assert (repr(clone(table)), clone(table)["x1"].p_value) == (repr(table), table["x1"].p_value)
+    table = solve("logistic").model.statistics
+    assert (repr(clone(table)), clone(table)["x1"].estimate) == (repr(table), table["x1"].estimate)
 
 
 def test_a_comparison_can_be_copied(clone):
@@ -107,4 +107,3 @@ def test_a_fitted_estimator_can_be_copied(clone, name):
     penalty = {"LogisticRegression": {"C": math.inf}, "Ridge": {"alpha": 0}}.get(name, {"alpha": 0.01})
     fitted = getattr(estimators, name)(nodes=2, tol=1e-4, **penalty).fit(X, Y)
     assert_array_equal(clone(fitted).predict(X), fitted.predict(X))
-    assert repr(clone(fitted).statistics_) == repr(fitted.statistics_)

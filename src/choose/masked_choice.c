@@ -18,9 +18,7 @@ method_for(const p2p_swarm *swarm, const p2pi_situation *is)
 
     if (row == NULL || !(row->traits & P2PI_PROBLEM_FIT))
         return NULL;
-    return (is->flags & P2PI_IF_PROX) || (row->traits & (P2PI_PROBLEM_L1 | P2PI_PROBLEM_PIECEWISE))
-               ? "proximal-newton"
-               : "newton";
+    return "proximal-newton";
 }
 
 /* These are the conditions of p2p_swarm_unmasked, for a swarm that may have no nodes yet. */

@@ -4,11 +4,11 @@
 #include "data/origin.h"
 #include "problem/bound.h"
 #include "problem/problems.h"
+#include "statistics/families.h"
 #include "swarm/description.h"
 
 #include <math.h>
 #include <p2popt/compressor.h>
-#include <p2popt/unstable/statistics.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -79,11 +79,23 @@ add_condition(p2pi_situation *self, p2p_problem *problem)
     self->assumed.condition = 0;
 }
 
+/*
+ * Without a penalty or without L, correlated columns in odd units are too hard for other methods. Sites with their own
+ * tables cannot try a method on all rows first.
+ */
+static bool
+needs_summed_hessian(const p2pi_situation *self, const p2p_problem *problem)
+{
+    if (problem == NULL || !p2pi_has_coefficient_table(problem))
+        return false;
+    return self->has_own_tables || p2pi_problem_is_plain(problem) || problem->regression.family == P2PI_POISSON;
+}
+
 /* The problem has the rows of this many nodes. */
 static void
 add_problem(p2pi_situation *self, p2p_problem *problem, size_t nodes)
 {
-    self->flags |= flags_of_problem(problem) | (p2p_problem_is_plain_fit(problem) ? P2PI_IF_PLAIN : 0);
+    self->flags |= flags_of_problem(problem) | (needs_summed_hessian(self, problem) ? P2PI_IF_HARD_TABLE : 0);
     self->dim = (double)p2p_problem_dim(problem);
     self->samples = fmax(1, (double)p2p_problem_samples(problem) / (double)nodes);
     self->assumed.dim = 0;
@@ -106,13 +118,11 @@ assume_problem(p2pi_situation *self, const p2p_spec *spec, const char *path)
     if (st != P2P_OK)
         return st;
     data->whole->is_user_table = p2pi_origin_find(&origin, path) == P2P_OK && p2pi_origin_is_user_table(&origin);
-    if (p2pi_problem_row(spec)->auxiliaries >> P2PI_TIMES & 1)
-        data->auxiliary[P2PI_TIMES] = zero_one;
     if (p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, 1, 0) == P2P_OK ||
         p2p_problem_new(&problem, spec->row->name, data, P2P_F64, 0, 1, 0) == P2P_OK)
         self->flags |= flags_of_problem(problem) & ~(unsigned)P2PI_IF_HESSIAN;
-    if (data->whole->is_user_table && p2p_problem_is_plain_fit(problem))
-        self->flags |= P2PI_IF_PLAIN;
+    if (data->whole->is_user_table && needs_summed_hessian(self, problem))
+        self->flags |= P2PI_IF_HARD_TABLE;
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
     return P2P_OK;
@@ -132,7 +142,7 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
         self->flags |= P2PI_IF_PROGRAM | P2PI_IF_NOISE;
     if ((*path == '\0' || p2p_data_read(&data, path, NULL) == P2P_OK) &&
         p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, data != NULL ? 1 : nodes, seed_of(swarm)) == P2P_OK)
-        add_problem(self, problem, swarm->values.shard.traits & P2P_SPEC_OWN_TABLES ? 1 : nodes);
+        add_problem(self, problem, self->has_own_tables ? 1 : nodes);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
     return self->assumed.dim && *path != '\0' ? assume_problem(self, spec, path) : P2P_OK;
@@ -283,6 +293,7 @@ p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choic
     *out = (p2pi_situation){ .dim = ASSUMED_DIM,
                              .samples = ASSUMED_SAMPLES,
                              .condition = ASSUMED_CONDITION,
+                             .has_own_tables = (swarm->values.shard.traits & P2P_SPEC_OWN_TABLES) != 0,
                              .assumed = { .dim = 1, .condition = 1 } };
     st = p2pi_sized_read("p2p_choice", choice, P2PI_SIZE_WITH(p2p_choice, reason), &out->choice, sizeof out->choice);
     if (st != P2P_OK)

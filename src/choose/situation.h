@@ -4,6 +4,7 @@
 
 #include <p2popt/unstable/choice.h>
 #include <p2popt/unstable/topology_details.h>
+#include <stdbool.h>
 
 enum {
     /* Demands. A candidate must accept all that the situation has. */
@@ -27,19 +28,19 @@ enum {
 
     /* Properties. A candidate may need them. */
     P2PI_IF_CONVEX = 1 << 14,
-    P2PI_IF_STRONG = 1 << 15,   /* the nodes know mu */
-    P2PI_IF_HESSIAN = 1 << 16,  /* the problem has small Hessians, and the compressor suits them */
-    P2PI_IF_SMOOTH = 1 << 17,   /* they do not jump, so full Newton updates do not overshoot */
-    P2PI_IF_SIMILAR = 1 << 18,  /* the shards have the same distribution */
-    P2PI_IF_ROOT = 1 << 19,     /* the graph is complete or a star, or it is not given */
-    P2PI_IF_RELIABLE = 1 << 20, /* no failures are announced */
-    P2PI_IF_WHOLE = 1 << 21,    /* no setting divides or signs the vectors */
-    P2PI_IF_UNBIASED = 1 << 22, /* the compressor is given, and is unbiased */
-    P2PI_IF_PROGRAM = 1 << 23,  /* the description has no data */
-    P2PI_IF_TOLERATE = 1 << 24, /* the key tolerate is not 0 */
-    P2PI_IF_PLAIN = 1 << 25,    /* a regression on a table, without a penalty */
-    P2PI_IF_TREE = 1 << 26,     /* no masks, no tolerate and no given compressor exclude a spanning tree */
-    P2PI_IF_DOUBLE = 1 << 27    /* the key dtype is f64 */
+    P2PI_IF_STRONG = 1 << 15,     /* the nodes know mu */
+    P2PI_IF_HESSIAN = 1 << 16,    /* the problem has small Hessians, and the compressor suits them */
+    P2PI_IF_SMOOTH = 1 << 17,     /* they do not jump, so full Newton updates do not overshoot */
+    P2PI_IF_SIMILAR = 1 << 18,    /* the shards have the same distribution */
+    P2PI_IF_ROOT = 1 << 19,       /* the graph is complete or a star, or it is not given */
+    P2PI_IF_RELIABLE = 1 << 20,   /* no failures are announced */
+    P2PI_IF_WHOLE = 1 << 21,      /* no setting divides or signs the vectors */
+    P2PI_IF_UNBIASED = 1 << 22,   /* the compressor is given, and is unbiased */
+    P2PI_IF_PROGRAM = 1 << 23,    /* the description has no data */
+    P2PI_IF_TOLERATE = 1 << 24,   /* the key tolerate is not 0 */
+    P2PI_IF_HARD_TABLE = 1 << 25, /* a regression that needs the summed Hessian */
+    P2PI_IF_TREE = 1 << 26,       /* no masks, no tolerate and no given compressor exclude a spanning tree */
+    P2PI_IF_DOUBLE = 1 << 27      /* the key dtype is f64 */
 };
 
 enum { P2PI_COMPLETE_NODES_MAX = 64 };
@@ -53,6 +54,7 @@ typedef struct {
     double every;        /* seconds of the local steps of a round; 0: their number is fixed */
     double entry;        /* bytes of an uncompressed entry */
     int is_encrypted;
+    bool has_own_tables;
     p2p_sim_links links;        /* bandwidth and line are INFINITY if they have no limit */
     p2p_topology_figures graph; /* if the topology is given, or follows from the key tolerate */
     const char *compressor;     /* NULL: it is not given */

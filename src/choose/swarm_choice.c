@@ -224,13 +224,12 @@ choose_tolerant(decision *self)
     return self->status;
 }
 
-/* Only the summed Hessian gives standard errors, and shows that a fit does not exist. */
 static int
 suits_newton(const decision *self)
 {
-    const unsigned needs = P2PI_IF_PLAIN | P2PI_IF_ROOT | P2PI_IF_WHOLE | P2PI_IF_DOUBLE;
+    const unsigned needs = P2PI_IF_HARD_TABLE | P2PI_IF_ROOT | P2PI_IF_WHOLE | P2PI_IF_DOUBLE;
 
-    return (self->situation.flags & needs) == needs && !has(self, P2PI_DEMANDS);
+    return (self->situation.flags & needs) == needs && !has(self, P2PI_DEMANDS & ~P2PI_IF_PROX);
 }
 
 /* A node receives a packed Hessian from each other node. */
@@ -242,14 +241,14 @@ choose_newton(decision *self)
     const double bytes = is->entry * dim * (dim + 5) / 2;
 
     self->situation.choice.reason[0] = '\0';
-    set(self, "method", "newton");
+    set(self, "method", "proximal-newton");
     if (p2pi_situation_topology_is_free(is))
         set(self, "topology", nodes <= P2PI_COMPLETE_NODES_MAX ? "complete" : "star");
     self->best->cost.dense_hop = is->links.latency + bytes * fmax(nodes / is->links.line, 1 / is->links.bandwidth);
     set_timeouts(self);
     if (!is_given(self, "rounds"))
         set(self, "report-every", "1");
-    EXPLAIN(self, ", because a fit without a penalty gets standard errors from the summed Hessian");
+    EXPLAIN(self, ", because the summed Hessian fits columns in any units");
     return self->status;
 }
 

@@ -50,7 +50,6 @@ libcore_la_SOURCES += \
 	%D%/newton/newton_both_ways.c \
 	%D%/newton/newton_some_workers.c \
 	%D%/newton/newton_tracking.c \
-	%D%/newton/summed_newton.c \
 	%D%/newton/proximal_newton.c \
 	%D%/newton/trust_region.c %D%/newton/trust_region.h
 

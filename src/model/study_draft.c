@@ -17,7 +17,7 @@ typedef struct {
     p2pi_origin origin;
     p2pi_survey survey;
     const char *family;
-    p2p_text event; /* the option positive of the problem */
+    p2p_text event; /* the option positive of the problem, or the option event of the data */
     char *text;
 } drafter;
 
@@ -36,7 +36,7 @@ static p2p_status
 take_problem(drafter *self, const char *spec)
 {
     static const char *const families[][2] = {
-        { "least-squares", "linear" }, { "logistic", "logistic" }, { "poisson", "poisson" }, { "cox", "cox" }
+        { "least-squares", "linear" }, { "logistic", "logistic" }, { "poisson", "poisson" }, { "", "cox" }
     };
     p2pi_span name, options, option, key;
 
@@ -65,7 +65,7 @@ take_data(const drafter *self, p2p_text *data)
         p2pi_span_next(&value, '=', &key);
         if (p2pi_is_among(key, P2PI_STUDY_DATA_OPTIONS))
             p2pi_text_append(kept, sizeof kept, "%s%.*s", kept[0] != '\0' ? "," : "", (int)option.len, option.at);
-        else if (!p2pi_is_among(key, "label|use|skip|text|index|scale|time|offset|exposure") &&
+        else if (!p2pi_is_among(key, "label|use|skip|text|index|scale|time|event|offset|exposure") &&
                  !p2pi_span_is(option, "missing=drop"))
             return lacks("option", option);
     }
@@ -117,6 +117,15 @@ is_event(const drafter *self, const p2p_text codes[2], size_t k)
 }
 
 static p2p_status
+refuse_event(const drafter *self, const p2p_text codes[2])
+{
+    const char *option = strcmp(self->family, "cox") == 0 ? "data option event" : "problem option positive";
+
+    return p2p_fail(P2P_EINVAL, "the event is not known: expected the %s=TEXT with one of \"%.64s\" and \"%.64s\"",
+                    option, codes[0].s, codes[1].s);
+}
+
+static p2p_status
 add_event(drafter *self)
 {
     const p2pi_column_facts *c = &self->survey.columns[0];
@@ -130,9 +139,7 @@ add_event(drafter *self)
         else
             p2pi_text_real(codes[k].s, sizeof codes[k].s, (k == 0 ? fmin : fmax)(c->values[0], c->values[1]));
     if (!is_event(self, codes, 0) && !is_event(self, codes, 1))
-        return p2p_fail(P2P_EINVAL,
-                        "the event is not known: expected the problem option positive=%.64s or positive=%.64s",
-                        codes[0].s, codes[1].s);
+        return refuse_event(self, codes);
     add_word(self, "{codes: [", codes[0].s, ", ");
     add_word(self, "", codes[1].s, "], ");
     add_word(self, "event: ", codes[is_event(self, codes, 1)].s, "}\n");
@@ -226,6 +233,10 @@ draft(drafter *self, const p2p_table_choice *choice, p2p_text *data)
         (st = take_data(self, data)) != P2P_OK || (st = p2pi_origin_open(&self->origin)) != P2P_OK ||
         (st = p2pi_survey_open(&self->survey, &self->origin, "")) != P2P_OK)
         return st;
+    if (strcmp(self->family, "cox") == 0)
+        self->event = self->origin.input.param.event;
+    else if (self->survey.table.roles.auxiliary[P2PI_TIMES] != P2PI_NO_COLUMN)
+        return p2p_fail(P2P_ENOTSUP, "only a Cox model has the option time");
     if (self->survey.table.grid.names == NULL)
         return p2p_fail(P2P_ENOTSUP, "a study needs columns with names");
     if ((st = add_columns(self)) != P2P_OK)

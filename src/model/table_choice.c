@@ -215,7 +215,7 @@ choose_by_option(chooser *self)
 {
     static const struct {
         const char *option, *problem, *model;
-    } rows[] = { { "time", "cox", "Cox regression, stratified by site" },
+    } rows[] = { { "time", "", "Cox regression, stratified by site" },
                  { "trials", "logistic", "logistic regression" },
                  { "exposure", "poisson", "Poisson regression" } };
 
@@ -277,7 +277,7 @@ check_event(const chooser *self)
     const p2pi_levels *texts = &self->survey.columns[0].levels;
     const char *problem = self->choice.problem_spec.s;
 
-    if (texts->count != 2 || (strcmp(problem, "logistic") != 0 && strcmp(problem, "cox") != 0))
+    if (texts->count != 2 || strcmp(problem, "logistic") != 0)
         return P2P_OK;
     return p2pi_event_require_evident(texts->sorted[0].word, texts->sorted[1].word, problem);
 }

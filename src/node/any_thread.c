@@ -98,17 +98,6 @@ p2p_node_solution(const p2p_node *self)
     return p2pi_machine_solution(self->driver.machine);
 }
 
-void
-p2p_node_fit(const p2p_node *self, p2p_fit *out)
-{
-    if (out != NULL)
-        *out = (p2p_fit){ .rows = 0 };
-    if (self == NULL || out == NULL)
-        return;
-    P2PI_TURN(self->turns);
-    *out = p2pi_verdict_fit(self->driver.machine);
-}
-
 const p2p_study *
 p2p_node_study(const p2p_node *self)
 {

@@ -9,7 +9,6 @@
 #include "base/fail.h"
 #include "base/numeric/sum.h"
 #include "problem/bound.h"
-#include "problem/likelihood.h"
 #include "problem/linear_losses.h"
 
 #include <math.h>
@@ -420,7 +419,6 @@ static p2p_status
 linear_open(p2p_problem *self)
 {
     linear *s = self->state;
-    p2pi_regression facts;
     p2p_status st;
 
     s->a = self->data->rows;
@@ -436,9 +434,7 @@ linear_open(p2p_problem *self)
         return st;
     if ((st = take_one_norm(self)) != P2P_OK || (st = take_labels(self)) != P2P_OK)
         return st;
-    facts = p2pi_likelihood_of(family_of(self), self->data, s->b);
-    facts.lambda = s->param.lambda;
-    return p2pi_problem_regression(self, &facts);
+    return p2pi_problem_regression(self, &(p2pi_regression){ .family = family_of(self), .lambda = s->param.lambda });
 }
 
 /* ---- the table */

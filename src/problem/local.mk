@@ -2,13 +2,11 @@ libcore_la_SOURCES += \
 	%D%/bound.c %D%/bound.h \
 	%D%/call_checks.c %D%/call_checks.h \
 	%D%/consensus.c \
-	%D%/cox.c \
 	%D%/curvature.c \
 	%D%/domain.c %D%/domain.h \
 	%D%/entry_prox.c %D%/entry_prox.h \
 	%D%/evaluation.c %D%/evaluation.h \
 	%D%/gradient_check.c \
-	%D%/likelihood.c %D%/likelihood.h \
 	%D%/linear.c \
 	%D%/linear_losses.c %D%/linear_losses.h \
 	%D%/local_evidence.c %D%/local_evidence.h \

@@ -47,8 +47,7 @@ p2pi_problem_spec(const char *text, p2p_spec *out)
     const p2p_status st = p2pi_spec_read("problem", p2pi_problem_entry, text, out, &i);
 
     if (st == P2P_OK)
-        out->traits = (members[i]->auxiliaries >> P2PI_TIMES & 1 ? P2P_SPEC_STRATIFIED : 0) |
-                      (members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_VALUES : 0) |
+        out->traits = (members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_VALUES : 0) |
                       (strstr(out->s, "intercept=0") != NULL ? P2P_SPEC_NO_INTERCEPT : 0);
     return st;
 }
@@ -186,7 +185,7 @@ check_data_options(const p2p_problem *self)
     static const char *const takers[] = { [P2PI_WEIGHTS] = "a linear model, such as logistic",
                                           [P2PI_OFFSETS] = "a linear model, such as poisson",
                                           [P2PI_TRIALS] = "logistic",
-                                          [P2PI_TIMES] = "cox" };
+                                          [P2PI_TIMES] = "a study, as in FILE --label COLUMN without a problem" };
 
     for (size_t kind = 0; self->data != NULL && kind < P2PI_AUXILIARIES; kind++)
         if (self->data->auxiliary[kind] != NULL && !(self->vt->auxiliaries >> kind & 1))

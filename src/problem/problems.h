@@ -16,7 +16,6 @@ enum {
     P2PI_PROBLEM_VALUES = 2,     /* takes a data set if there is one, as values instead of samples */
     P2PI_PROBLEM_APART = 4,      /* start is the node's own, for methods that average it; the others begin at 0 */
     P2PI_PROBLEM_WHOLE = 8,      /* depends on the rows of the whole set: not for nodes with data of their own */
-    P2PI_PROBLEM_EVENTS = 16,    /* its labels are two classes, although it is no classifier */
     P2PI_PROBLEM_SMOOTH = 32,    /* f is convex, and its Hessian is continuous and bounded */
     P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
     P2PI_PROBLEM_FIT = 256,      /* Newton's method fits it from sums over the sites */
@@ -101,7 +100,7 @@ struct p2p_problem {
 static inline int
 p2pi_problem_has_classes(const p2pi_problem_vt *vt)
 {
-    return vt->accuracy != NULL || (vt->traits & P2PI_PROBLEM_EVENTS);
+    return vt->accuracy != NULL;
 }
 
 /** Whether the problem has the trait P2PI_PROBLEM_APART. */

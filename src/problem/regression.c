@@ -158,12 +158,12 @@ reference_of(const p2p_data *data, const p2p_column *column)
     return data->whole->references != NULL ? data->whole->references[column - data->schema.columns] : 0;
 }
 
-/* Without an intercept, the first text column keeps all levels, as in R. The baseline hazard is an intercept. */
+/* Without an intercept, the first text column keeps all levels, as in R. */
 static void
 choose_entries(const p2p_problem *self, reference_levels *r)
 {
     const p2p_schema *schema = &self->data->schema;
-    int has_constant = self->layer_count > 1 || self->regression.family == P2PI_COX;
+    int has_constant = self->layer_count > 1;
     size_t feature = 0;
 
     for (const p2p_column *c = schema->columns; c < schema->columns + schema->column_count; c++) {

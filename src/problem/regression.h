@@ -1,6 +1,5 @@
 /*
- * Problems that are regression models. src/statistics fits them, and needs these facts in addition to values, gradients,
- * Hessians and Hessian products.
+ * Problems that are regression models. Their models have a table of coefficients.
  *
  * With m rows, m f_i(x) = (sum of the losses) + m lambda/2 |features|^2. Layer 0 has a coefficient for each feature and
  * score. Layer 1, if there is one, has the intercepts.
@@ -15,18 +14,13 @@ typedef enum {
     P2PI_LINEAR,
     P2PI_LOGISTIC,
     P2PI_POISSON,
-    P2PI_COX,
+    P2PI_COX, /* only in a study */
     P2PI_SOFTMAX
 } p2pi_regression_family;
 
-/** The numbers are sums over the rows of one site. */
 typedef struct {
     p2pi_regression_family family;
     double lambda;
-    double rows;                        /* with a weight above 0 */
-    double events, trials;              /* weighted. Only the logistic model has trials */
-    double saturated;                   /* deviance = 2 (sum of the losses - saturated) */
-    double constant;                    /* log-likelihood = constant - sum of the losses, for the dispersion 1 */
     struct p2pi_references *references; /* set by p2pi_problem_regression; NULL: there are none */
 } p2pi_regression;
 

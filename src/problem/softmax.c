@@ -330,8 +330,7 @@ softmax_open(p2p_problem *self)
     s->u = s->z + s->k * s->most;
     if (s->z == NULL)
         return P2P_ENOMEM;
-    return p2pi_problem_regression(
-        self, &(p2pi_regression){ P2PI_SOFTMAX, s->param.lambda, .rows = (double)self->samples });
+    return p2pi_problem_regression(self, &(p2pi_regression){ .family = P2PI_SOFTMAX, .lambda = s->param.lambda });
 }
 
 static const p2p_option softmax_options[] = {

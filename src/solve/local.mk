@@ -4,7 +4,6 @@ libcore_la_SOURCES += \
 	%D%/mean_problem.c %D%/mean_problem.h \
 	%D%/objective.c %D%/objective_state.h \
 	%D%/proximal_solver.c %D%/proximal_solver.h \
-	%D%/regression_solver.c %D%/regression_solver.h \
 	%D%/smooth_solver.c %D%/smooth_solver.h \
 	%D%/solve.c \
 	%D%/solver_progress.h

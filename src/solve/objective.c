@@ -128,7 +128,6 @@ p2p_objective_destroy(p2p_objective **self)
     free(o->excluded);
     free(o->mean.parts);
     free(o->solution);
-    free(o->fit_state);
     free(o->g);
     free(o);
     *self = NULL;

@@ -16,7 +16,6 @@ struct p2p_objective {
     p2p_problem *validation; /* on these rows */
     double optimum;          /* of a minimisation; NaN: unknown */
     double *solution;        /* of a game; NULL: unknown */
-    double *fit_state;       /* holds the standard errors of p2p_objective_fit; may be NULL */
     double *g, *work;        /* scratch vectors */
 };
 

@@ -5,7 +5,6 @@
 #include "solve/equilibrium_solver.h"
 #include "solve/objective_state.h"
 #include "solve/proximal_solver.h"
-#include "solve/regression_solver.h"
 #include "solve/smooth_solver.h"
 
 #include <math.h>
@@ -17,8 +16,6 @@ run_solver(p2p_objective *self, p2pi_solver_progress *progress, double *x)
     const p2pi_mean_problem *f = &self->mean;
     const unsigned flags = p2p_problem_flags(f->parts[0]);
 
-    if (p2p_problem_is_plain_fit(f->parts[0]))
-        return p2pi_solve_regression(self, progress, x);
     if (flags & P2P_PROBLEM_GAME)
         return p2pi_solve_equilibrium(f, progress, x);
     return flags & P2P_PROBLEM_PROX ? p2pi_solve_proximal(f, progress, x) : p2pi_solve_smooth(f, progress, x);

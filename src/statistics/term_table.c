@@ -5,8 +5,6 @@
 #include "statistics/term_numbers.h"
 
 #include <math.h>
-#include <p2popt/unstable/spec_traits.h>
-#include <string.h>
 
 static const p2pi_named_number fit_numbers[] = {
     { P2PI_NUMBER(p2p_fit, rows) },     { P2PI_NUMBER(p2p_fit, events) },
@@ -15,15 +13,9 @@ static const p2pi_named_number fit_numbers[] = {
     { P2PI_NUMBER(p2p_fit, degrees) },  { NULL, 0 },
 };
 
-static const p2p_fit unknown_fit = { NAN, NAN, NAN, NAN, NAN, NAN, NAN, NULL };
+static const p2p_fit unknown_fit = { NAN, NAN, NAN, NAN, NAN, NAN, NAN };
 
 /* ---- encoding */
-
-typedef struct {
-    const p2p_problem *problem;
-    const p2p_training *training;
-    const p2p_fit *fit;
-} inference;
 
 static json_t *
 with_numbers(json_t *object, const p2pi_named_number *numbers, const void *values)
@@ -67,42 +59,25 @@ p2pi_term_table_json(const p2p_statistics *table)
 }
 
 static json_t *
-entry_json(const inference *self, const char *name, size_t entry, double estimate)
+entry_json(const p2p_problem *problem, const char *name, size_t entry, double estimate)
 {
-    const int is_reference = p2pi_problem_is_reference(self->problem, entry);
-    const double error = self->fit->errors != NULL && !is_reference ? self->fit->errors[entry] : NAN;
-    p2p_term t =
-        p2pi_term_make(name, estimate, error, self->fit->degrees, p2pi_model_family_of(self->problem)->ratio != NULL);
+    p2p_term t = p2pi_term_make(name, estimate, NAN, NAN, p2pi_model_family_of(problem)->ratio != NULL);
 
-    t.is_reference = is_reference;
+    t.is_reference = p2pi_problem_is_reference(problem, entry);
     return term_json(&t);
 }
 
-/* Only the training of a single node has a swarm. */
 static const char *
-reason_for_no_fit(const p2p_training *t)
+note_of(const p2p_problem *problem, const p2p_training *t)
 {
+    if (!p2pi_problem_is_plain(problem))
+        return "the model has a penalty, which biases its estimates";
     if (t->tolerated > 0)
         return "a robust aggregator does not find the maximum of the likelihood, and its estimates can be far from "
                "it";
-    if (t->swarm != NULL && strcmp(p2p_swarm_spec(t->swarm, "method")->row->name, "newton") != 0)
-        return "a node has the summed Hessian only with the method newton";
-    return "the fit has not converged, so these numbers are not its estimates";
-}
-
-static const char *
-note_of(const inference *self)
-{
-    if (!p2pi_problem_is_plain(self->problem))
-        return "the model has a penalty, which biases its estimates";
-    if (p2pi_error_kind_of(self->problem) == P2PI_NO_ERRORS)
-        return "weights need robust errors, which the Cox model lacks";
-    if (isnan(self->fit->rows))
-        return reason_for_no_fit(self->training);
-    if (isnan(self->fit->deviance))
-        return "the rows of the sites have different weights, so this is no maximum-likelihood fit; use "
-               "weights=samples";
-    return self->fit->errors == NULL ? "the model has as many coefficients as rows" : NULL;
+    if (t->reached == P2P_TOLERANCE_MISSED || t->end >= P2P_END_STOPPED)
+        return "the fit has not converged, so these numbers are not its estimates";
+    return "only a study has them, and p-values; see p2popt-regression(7)";
 }
 
 static size_t
@@ -115,30 +90,22 @@ count_absent(const p2p_training *t)
     return count;
 }
 
-/* The last model of a run without a fit may still include the absent sites. */
+/* The last model of a run that has failed may still include the absent sites. */
 static json_t *
-caveats_of(const inference *self, double intercept)
+caveats_of(const p2p_problem *problem, const p2p_training *training, double intercept)
 {
-    const p2p_problem *problem = self->problem;
-    const size_t imputed = (size_t)problem->data->whole->imputed, absent = count_absent(self->training);
-    const p2pi_error_kind kind = self->fit->errors != NULL ? p2pi_error_kind_of(problem) : P2PI_NO_ERRORS;
+    const size_t imputed = (size_t)problem->data->whole->imputed, absent = count_absent(training);
     json_t *list = json_array();
 
-    if (kind == P2PI_ROBUST_ERRORS)
-        json_array_append_new(list,
-                              json_string("the standard errors are robust (HC0), because the rows have weights"));
-    if (kind == P2PI_LARGER_ERRORS)
-        json_array_append_new(list, json_string("counts can be overdispersed, so each standard error is the robust "
-                                                "one (HC0), but at least that of the model"));
-    if (imputed > 0 && self->fit->errors != NULL)
+    if (imputed > 0 && p2pi_problem_is_plain(problem))
         json_array_append_new(list,
                               json_sprintf("%zu missing value%s imputed by the mean or the reference level, which "
                                            "can bias all terms; csv:missing=drop:FILE leaves such rows out",
                                            imputed, imputed == 1 ? " is" : "s are"));
-    if (absent > 0 && !isnan(self->fit->rows))
+    if (absent > 0 && training->end < P2P_END_STOPPED)
         json_array_append_new(
-            list, json_sprintf("the fit lacks the rows of %zu of the %zu sites", absent, self->training->nodes));
-    if (problem->layer_count == 1 && problem->regression.family != P2PI_COX && intercept != 0)
+            list, json_sprintf("the fit lacks the rows of %zu of the %zu sites", absent, training->nodes));
+    if (problem->layer_count == 1 && intercept != 0)
         json_array_append_new(list, json_string("the option scale has moved the origin of this model without an "
                                                 "intercept; scale=none keeps it at 0"));
     return list;
@@ -148,26 +115,24 @@ json_t *
 p2pi_term_table_encode(const p2p_problem *problem, const p2pi_predictor *model, const json_t *names,
                        const p2p_training *training)
 {
-    const p2p_fit *fit = training->fit;
     const p2pi_model_family *family = p2pi_model_family_of(problem);
     const double *coefficients = model->arrays[0].data, *intercept = model->arrays[1].data;
     const int has_intercept = problem->layer_count > 1;
-    const inference self = { problem, training, fit != NULL && fit->rows > 0 ? fit : &unknown_fit };
     const p2p_statistics heading = { .model = family->name,
                                      .ratio = family->ratio,
-                                     .note = note_of(&self),
+                                     .note = note_of(problem, training),
                                      .has_intercept = has_intercept,
-                                     .fit = *self.fit,
+                                     .fit = unknown_fit,
                                      .event = problem->event,
                                      .left_out = (size_t)problem->data->whole->incomplete };
     json_t *terms = json_array();
 
     if (has_intercept)
-        json_array_append_new(terms, entry_json(&self, "(intercept)", problem->dim - 1, *intercept));
+        json_array_append_new(terms, entry_json(problem, "(intercept)", problem->dim - 1, *intercept));
     for (size_t k = 0; k < json_array_size(names); k++)
         json_array_append_new(terms,
-                              entry_json(&self, json_string_value(json_array_get(names, k)), k, coefficients[k]));
-    return table_json(&heading, terms, caveats_of(&self, *intercept));
+                              entry_json(problem, json_string_value(json_array_get(names, k)), k, coefficients[k]));
+    return table_json(&heading, terms, caveats_of(problem, training, *intercept));
 }
 
 /* ---- decoding */

@@ -24,8 +24,9 @@ p2pi_triangle_identity(size_t n, double *t)
         t[p2pi_triangle(k) + k] = 1;
 }
 
-void
-p2pi_triangle_solve(size_t n, const double *r, double *y)
+/* y = R'^-1 y. */
+static void
+solve(size_t n, const double *r, double *y)
 {
     for (size_t k = 0; k < n; k++)
         y[k] = (y[k] - dot(k, r + p2pi_triangle(k), y)) / p2pi_triangle_diagonal(r, k);
@@ -37,7 +38,7 @@ p2pi_triangle_factor(size_t n, double *a, const double *least)
     for (size_t k = 0; k < n; k++) {
         double *column = a + p2pi_triangle(k);
 
-        p2pi_triangle_solve(k, a, column);
+        solve(k, a, column);
         column[k] = sqrt(fmax(column[k] - dot(k, column, column), least[k]));
     }
 }

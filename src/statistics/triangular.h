@@ -25,8 +25,6 @@ void p2pi_triangle_identity(size_t n, double *t);
 void p2pi_triangle_factor(size_t n, double *a, const double *least);
 /** T = T R^-1. */
 void p2pi_triangle_divide(size_t n, double *t, const double *r);
-/** y = R'^-1 y. */
-void p2pi_triangle_solve(size_t n, const double *r, double *y);
 /** z = T y. */
 void p2pi_triangle_times(size_t n, const double *t, const double *y, double *z);
 /** z = T'y. */

@@ -1,4 +1,11 @@
-/* problem/cox.c has the formula and the sources of the Cox model. */
+/*
+ * In a Cox model, each site is a stratum with its own baseline hazard. Row j has the score u and the risk r = exp(u). At
+ * a time with d events, R is the sum of r over the rows that have at least this time, and D is that over the events:
+ *
+ *     loss = sum over these times of ( sum_{k<d} log(R - (k/d) D) - sum over the events of u )
+ *
+ * Sources: Cox, JRSS B 34, 1972; Efron, JASA 72, 1977.
+ */
 #include "study/design.h"
 
 #include "statistics/triangular.h"

@@ -19,7 +19,7 @@ figures_of(const p2pi_study_fit *fit)
 {
     const p2pi_regression_family family = fit->design->family;
     const double coefficients = (double)fit->design->terms - (family == P2PI_COX), two_pi = 8 * atan(1);
-    p2p_fit f = { fit->rows, NAN, 2 * fit->loss, NAN, NAN, NAN, NAN, NULL };
+    p2p_fit f = { fit->rows, NAN, 2 * fit->loss, NAN, NAN, NAN, NAN };
 
     if (family == P2PI_LINEAR) {
         f.log_likelihood = -f.rows / 2 * (log(two_pi * f.deviance / f.rows) + 1);

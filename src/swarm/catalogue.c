@@ -76,10 +76,27 @@ const char *
 p2p_family_recommended(p2p_family family, size_t index)
 {
     static const char *const methods[] = {
-        "cold",      "dyna-cold",    "acold",         "cold-vi", "dyna-cold-vi", "newton-tracking",
-        "choco",     "robust-choco", "robust-gossip", "admm",    "newton",       "diloco",
-        "local-sgd", "allreduce",    "dgd",           "gt",      "nids",         "opapc",
-        "gd",        "nesterov",     "extragradient",
+        "cold",
+        "dyna-cold",
+        "acold",
+        "cold-vi",
+        "dyna-cold-vi",
+        "newton-tracking",
+        "choco",
+        "robust-choco",
+        "robust-gossip",
+        "admm",
+        "proximal-newton",
+        "diloco",
+        "local-sgd",
+        "allreduce",
+        "dgd",
+        "gt",
+        "nids",
+        "opapc",
+        "gd",
+        "nesterov",
+        "extragradient",
     };
     static const char *const compressors[] = { "qinf", "topk", "randk", "sign", "identity" };
 

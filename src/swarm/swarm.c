@@ -371,7 +371,9 @@ p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
 p2p_status
 p2p_swarm_set_study(p2p_swarm *self, const char *origin, const char *text)
 {
-    static const char *const masked[][2] = { { "shard", "own" }, { "topology", "complete" }, { "method", "newton" } };
+    static const char *const masked[][2] = { { "shard", "own" },
+                                             { "topology", "complete" },
+                                             { "method", "proximal-newton" } };
     p2p_status st = origin != NULL ? fixed(self) : p2pi_fail_null(__func__);
     char *copy;
 

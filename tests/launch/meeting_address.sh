@@ -59,7 +59,7 @@ check "each rank keeps its own path, and takes the other settings from rank 0" o
 
 described() {
     enter described && printf 'data: csv:label=outcome,missing=drop,scale=standard:site-{rank}.csv\n' >settings.yaml &&
-        printf 'problem: logistic\nmethod: newton\ntopology: complete\ntolerance: auto\n' >>settings.yaml &&
+        printf 'problem: logistic\nmethod: proximal-newton\ntopology: complete\ntolerance: auto\n' >>settings.yaml &&
         three --swarm settings.yaml --allow-unmasked --output model && end_with 0 $pid0 $pid1 $pid2 &&
         is_optimal model/model.json
 }

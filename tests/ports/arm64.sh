@@ -72,5 +72,5 @@ check "a mixed star with top-k and a logistic loss reaches the optimum" \
 check "so does a method whose parameters come from the eigenvalues of LAPACK" \
     mixed_swarm ridge:lambda=0.1 --topology complete --method beer --compressor qsgd:levels=4 --rounds 1000 --tolerance 0
 check "so does the method of Newton, which sums Hessians" \
-    mixed_swarm logistic:lambda=0.1 --topology complete --method newton --rounds 30 --tolerance 0
+    mixed_swarm logistic:lambda=0.1 --topology complete --method proximal-newton --rounds 30 --tolerance 0
 plan

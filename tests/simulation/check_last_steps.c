@@ -171,7 +171,7 @@ new_trial(size_t kind, size_t victim)
 
         snprintf(data, sizeof data, "csv:label=y:%zu.csv", i);
         ck_ok(cluster_describe(&t->swarms[i], SITES,
-                               (const char *const[]){ "method", "newton", "topology", swarms[kind].topology,
+                               (const char *const[]){ "method", "proximal-newton", "topology", swarms[kind].topology,
                                                       "problem", TABLE_PROBLEM, "data", data, "shard", "own",
                                                       "connect-timeout", "14d", NULL }));
     }

@@ -58,7 +58,7 @@ static const struct {
     { "allreduce", .topology = "complete" },
     { "allreduce", .topology = "ring" },
     { "qallreduce", .topology = "ring" },
-    { "newton", .topology = "complete" },
+    { "proximal-newton", .topology = "complete" },
     { "extragradient", .topology = "complete" },
     { "gd", "complete", "tolerate", "1" },
 };

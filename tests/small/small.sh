@@ -108,7 +108,7 @@ method=acold compressor=qinf:bits=4 mixing=lazy rounds=200
 method=choco compressor=qsgd problem=mlp:hidden=4
 method=cold aggregator=trimmed-mean:f=1 topology=complete
 method=cold compressor=randk:k=3 batch=4
-method=newton topology=star rounds=5
+method=proximal-newton topology=star rounds=5
 END
 localises_equally() { LD_LIBRARY_PATH=$FULL_BUILD/.libs robots/build/localise | diff - positions; }
 unless "$no_full$no_cmake" "both libraries agree: admm" localises_equally

@@ -25,12 +25,12 @@ fit() { meet "$@" && exits 0 0 && exits 1 0 && exits 2 0; }
 # holds TERM CONDITION: on its ratio and its p-value.
 holds() { awk -F, -v term="$1" '$1 == term { print; ratio = $8; p = $7; ok = '"$2"' } END { exit !ok }' 1/t-model/coefficients.csv; }
 
-# Smoking causes both coffee and illness. With imputed answers on smoking, coffee has p < 0.001.
+# Smoking causes both coffee and illness. With imputed answers on smoking, coffee has an odds ratio above 1.2.
 confounder() {
     tables gaps 3000 coffee,smokes,ill 's = draw() < 0.4; c = draw() < 0.3 + 0.4 * s; y = draw() < 0.15 + 0.3 * s
         print c, draw() < 0.3 ? "" : s ? "yes" : "no", y' && fit t.csv --label ill && holds coffee 'p > 0.05' &&
         { cat 0/t.csv && sed -s 1d [12]/t.csv; } >all.csv && p2popt solve csv:missing=mean:all.csv --label ill --output 1/t-model --force >out &&
-        holds coffee 'p < 0.001' && said out "can bias all terms"
+        holds coffee 'ratio > 1.2' && said out "can bias all terms"
 }
 check "gaps in a confounder give no effect to an exposure, unless the user imputes" confounder
 
@@ -38,7 +38,7 @@ survivors() {
     tables event 200 months,status,marker 'm = 2 * draw() - 1; t = -60 * exp(-0.7 * m) * log(draw()); end = 10 + 60 * draw()
         print t < end ? t : end, t < end ? "DECEASED" : "LIVING", m' &&
         ! p2popt invite --nodes 3 --yes $here csv:time=months:0/t.csv --label status 2>err && said err '"DECEASED" and "LIVING"' &&
-        fit csv:time=months:t.csv --label status --problem cox:positive=DECEASED && holds marker 'ratio > 1.5' &&
+        fit csv:time=months,event=DECEASED:t.csv --label status && holds marker 'ratio > 1.5' &&
         said 1.log "the event is status=DECEASED" && said 1/t-model/model.json '"event": "status=DECEASED"'
 }
 check "the event of a Cox model is declared, and the results name it" survivors

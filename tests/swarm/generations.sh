@@ -84,7 +84,7 @@ while_running() {
         logs 3 "3 of 3 neighbours" && logs 1 "3 of 3 neighbours" || return 1
     is "$(grep -h '^stopped after round' 0.log 1.log 2.log | cut -d: -f1 | uniq -c | awk '{ print $1 }')" 3 "equal ends" &&
         mv new.log 0.log && pid0=$pidnew || return 1
-    start new 0 p2popt invite --into mine-model --yes --method newton --tolerance auto --rounds 100 --allow-unmasked &&
+    start new 0 p2popt invite --into mine-model --yes --method proximal-newton --tolerance auto --rounds 100 --allow-unmasked &&
         guest 4 new 1 --allow-unmasked && logs 1 "follow does not agree.* changes the key method" || return 1
     for rank in 1 2 3; do start "next$rank" $rank p2popt join --into mine-model --yes --allow-unmasked; done
     all_exit 0 1 approval 3 new next1 next2 next3 4 && is_optimum 5 &&

@@ -1,19 +1,17 @@
 #!/bin/sh
-# Offsets, weights, trials, times, reference levels and site effects, against the fits of R in models/.
+# Offsets, weights, trials, reference levels and site effects, against the fits of R in fits/.
 . "$SRCDIR/tests/swarm_lib.sh"
 fits=$SRCDIR/tests/swarm/fits
 cp "$fits/trial.csv" . && head -n 4 trial.csv >new.csv
 features=use=year/dose/ward
 
-# agrees FIT FOLDER [ROWS]: the terms, their errors, the AIC and three predictions, to a relative 1e-9.
+# agrees FIT FOLDER [ROWS]: the terms and three predictions, to a relative 1e-9.
 agrees() {
     {
-        awk -F, 'NR > 1 && !$NF { gsub(/[()]/, "", $1); print $1, $2, $3 == "" ? 0 : $3 }' "$2/coefficients.csv" &&
-            sed -n 's/null/0/; s/.*"aic": \(.*\),/aic \1 0/p' "$2/model.json" &&
-            "$P2POPT" predict --model "$2" "${3:-new.csv}" | awk -F, 'NR > 1 { print "row" NR - 1, $NF, 0 }'
+        awk -F, 'NR > 1 && !$NF { gsub(/[()]/, "", $1); print $1, $2 }' "$2/coefficients.csv" &&
+            "$P2POPT" predict --model "$2" "${3:-new.csv}" | awk -F, 'NR > 1 { print "row" NR - 1, $NF }'
     } >got && is "$(wc -l <got)" "$(wc -l <"$fits/$1.txt")" lines &&
-        paste -d ' ' got "$fits/$1.txt" |
-        awk '$1 != $4 || ($2 - $5) ^ 2 > 1e-18 * $5 ^ 2 || ($3 - $6) ^ 2 > 1e-18 * $6 ^ 2 { print; exit 1 }'
+        paste -d ' ' got "$fits/$1.txt" | awk '$1 != $3 || ($2 - $4) ^ 2 > 1e-18 * $4 ^ 2 { print; exit 1 }'
 }
 # fits FIT LABEL OPTIONS: the short form chooses the model, and the centres are the nodes.
 fits() {
@@ -23,11 +21,6 @@ fits() {
 check "linear regression with weights and an offset" fits linear level weight=w,offset=shift
 check "Poisson regression with weights and an exposure" fits poisson cases weight=w,exposure=years
 check "successes out of trials" fits trials hits weight=w,trials=tries
-check "Cox regression with tied times" fits cox status time=months
-weighted_cox() {
-    fits weighted-cox status time=months,weight=w >out && said out "no standard errors: weights need robust errors"
-}
-check "Cox regression with weights has no p-values" weighted_cox
 
 # at_sites FOLDER LABEL OPTIONS [OPTIONS OF HOF]: three processes, each with its own rows. Returns the status of hof.
 at_sites() {
@@ -52,8 +45,6 @@ site_effects() {
         ! "$P2POPT" predict --model effects/hof new.csv 2>err && said err "csv:site=NAME:FILE adds this one"
 }
 check "sites with their own tables get site effects and chosen reference levels" site_effects
-strata() { at_sites strata status time=months && agrees cox strata/hof || { cat strata/hof/log; return 1; }; }
-check "each site is a stratum" strata
 other_options() {
     ! at_sites other level weight=w weight=tries && said other/hof/log "differ in the data option weight"
 }
@@ -77,7 +68,8 @@ refuses() {
     ! "$P2POPT" run "csv:$options:trial.csv" --label "$label" --transport sim --output refused --force "$@" 2>err &&
         said err "$text"
 }
-check "shards that are no sites are no strata" refuses $features,time=months status "these shards are no sites" --nodes 4
+check "a Cox model in a swarm" refuses $features,time=months status "needs a study, but a study has no option"
+check "an event without a time" refuses $features,event=1 ill "event=1: expected the option time"
 check "a negative weight" refuses $features,weight=shift ill "expected at least 0"
 check "more successes than trials" refuses $features,trials=w hits "expected integers, from 0 to the trials"
 check "a negative count" refuses $features level "expected counts" --problem poisson

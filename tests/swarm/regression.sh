@@ -41,18 +41,21 @@ start() {
         ends=$ends$status
     done
 }
-# has FOLDER TERM ESTIMATE ERROR: the expected numbers are from Logit of statsmodels on the pooled rows.
+# has FOLDER TERM ESTIMATE [ERROR]: the expected numbers are from Logit of statsmodels on the pooled rows.
 has() {
-    awk -F, -v term=$2 -v b=$3 -v s=$4 '$1 == term { print; found = ($2 / b - 1) ^ 2 + ($3 / s - 1) ^ 2 < 1e-16 }
+    awk -F, -v term=$2 -v b=$3 -v s="${4-}" '$1 == term {
+            print; found = ($2 / b - 1) ^ 2 < 1e-16 && (s == "" ? $3 == "" : ($3 / s - 1) ^ 2 < 1e-16)
+        }
         END { exit !found }' $1/coefficients.csv
 }
-is_pooled_fit() { has $1 sex=male 0.714961741658 0.259349482016; }
+is_pooled_fit() { has $1 sex=male 0.714961741658; }
+is_study() { has $1 sex=male 0.714961741658 0.259349482016; }
 ends_early() { [ "$(json rounds <$1/model.json)" -le 12 ] && is "$(json reached <$1/model.json)" true reached; }
 
 category() {
     tables && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start --checkpoint saved &&
         is $ends 000 statuses && ends_early 0/out && is_pooled_fit 0/out && cmp 0/out/coefficients.csv 2/out/coefficients.csv &&
-        said 1.out "logistic regression, 300 rows, 160 events, deviance 354.461, AIC 362.461" "odds ratio" &&
+        said 1.out "logistic regression" "odds ratio" "no standard errors: only a study" && ! grep "may not exist" ?.err &&
         grep "^sex=female  *reference$" 1.out
 }
 check "a column of text has a reference level, and the fit ends" category
@@ -63,48 +66,61 @@ resumes() {
 check "a finished run has the same table after a resume" resumes
 two_sites() {
     describe 2 --problem logistic && start && is $ends 00 statuses && ends_early 1/out &&
-        has 1/out sex=male 0.835329426462 0.368510916637
+        has 1/out sex=male 0.835329426462
 }
-check "two sites get the table without masks" two_sites
-gossips() {
-    describe 3 --problem logistic --method newton-tracking --tolerance 1e-12 && start &&
-        is $ends 000 statuses && said 0.out "no standard errors" "only with the method newton" && ! grep p-value 0.out
-}
-check "a node says that another method gives no standard errors" gossips
+check "two sites get the table" two_sites
 unfinished() {
-    describe 3 --problem logistic --method newton --topology complete --rounds 2 && start &&
+    describe 3 --problem logistic --method proximal-newton --topology complete --rounds 2 --tolerance auto && start &&
         said 0.out "no standard errors: the fit has not converged"
 }
-check "and so does one that has too few rounds" unfinished
+check "a node says that it had too few rounds" unfinished
 penalty() {
-    describe 3 --problem logistic:lambda=0.01 --method newton --topology complete --tolerance auto && start &&
-        is $ends 000 statuses && ends_early 0/out && said 0.out "300 rows" "has a penalty" &&
+    describe 3 --problem logistic:lambda=0.01 --method proximal-newton --topology complete --tolerance auto && start &&
+        is $ends 000 statuses && ends_early 0/out && said 0.out "has a penalty" &&
         ! grep "p-value\|reference" 0.out && grep "^sex=female,-0[.][0-9]*,,,,,,0[.]" 0/out/coefficients.csv
 }
 check "a penalised fit keeps all levels, and has no p-values" penalty
 
 here() { "$P2POPT" "$@" all.csv --label ill --output here --force >out 2>err; }
-one_machine() { here "$@" && is_pooled_fit here && said out "std. error"; }
-check "solve has the same table" one_machine solve
-check "and so has run" one_machine run
-check "also on a star" one_machine run --transport sim --topology star --nodes 7
-check "and after failures" one_machine run --transport sim:latency=0.05,churn=3,churn-every=0.2,churn-for=1 \
+study() {
+    here "$@" && is_study here && said here/study.json '"sums": "exact"' && ! grep "no study\|warning" err &&
+        said out "logistic regression, 300 rows, 160 events, deviance 354.461, AIC 362.461" "p-value"
+}
+check "solve fits a study, which has standard errors" study solve
+check "and so does run" study run
+same_as_invite() {
+    "$P2POPT" invite --nodes 3 all.csv --label ill --dry-run 2>err && grep -c . here/study.yaml &&
+        while read -r line; do said err "$line" || return 1; done <here/study.yaml
+}
+check "it is the study of invite" same_as_invite
+as_json() { here run --json && is "$(json rows <out)" 300 rows; }
+check "--json prints its results" as_json
+no_study() {
+    here "$@" && is_pooled_fit here && said err "no p-values, because a study has no option" && ! ls here/study.json
+}
+check "an option of the swarm gives the same estimates, and says why there are no p-values" no_study run --nodes 3
+check "and so does an option of solve" no_study solve --nodes 3
+check "also on a star" no_study run --transport sim --topology star --nodes 7
+check "and after failures" no_study run --transport sim:latency=0.05,churn=3,churn-every=0.2,churn-for=1 \
     --return-timeout 100 --allow-missing
-on_a_ring() { here run --transport sim --topology ring --nodes 6 && grep "^sex=male  *0.715 *0[.]2" out; }
-check "run computes standard errors for any method" on_a_ring
-unequal() { here solve --nodes 7 --problem logistic:weights=nodes && said out "use weights=samples" && ! grep AIC out; }
-check "equal weights of unequal sites give none" unequal
-check "and after a restart of a process" one_machine run --nodes 3 --kill 2:2 --return-timeout 100 --allow-missing
+check "and after a restart of a process" no_study run --nodes 3 --kill 2:2 --return-timeout 100 --allow-missing
+replaces() {
+    ! "$P2POPT" run all.csv --label ill --output here 2>err && said err --force && is_pooled_fit here &&
+        study run && ! test -e here/solution.npy && ! test -e here/run.jsonl
+}
+check "a study replaces the results of a swarm, but only with --force" replaces
+one_output() { "$P2POPT" solve all.csv --label ill --output one.json 2>err && said err "needs a folder" && test -f one.json; }
+check "a single file as the output gets the model" one_output
 robust() { here run --transport sim --tolerate 1 --rounds 50 && said out "errors: a robust aggregator" && ! grep p-value out; }
 check "a robust fit says that it is no maximum-likelihood fit" robust
 lacks_a_site() {
-    describe 3 --problem logistic --method newton --topology star --tolerance auto && doomed=2 &&
-        start && doomed= && said 0.out "160 rows" "caveat: the fit lacks the rows of 1 of the 3 sites"
+    describe 3 --problem logistic --method proximal-newton --topology star --tolerance auto && doomed=2 &&
+        start && doomed= && said 0.out "caveat: the fit lacks the rows of 1 of the 3 sites"
 }
 check "a table without a site says so" lacks_a_site
 # The expected numbers are from glm(ill ~ 0 + age + marker + sex) of R.
 no_intercept() {
-    here solve --problem logistic:intercept=no && has here sex=male -4.17648645054 0.704914802418 && ! grep caveat out &&
+    here solve --problem logistic:intercept=no && has here sex=male -4.17648645054 && ! grep caveat out &&
         "$P2POPT" solve --data csv:label=ill,scale=standard:all.csv --problem logistic:intercept=no >out &&
         said out "caveat: the option scale"
 }
@@ -119,16 +135,15 @@ imputes() {
         said 0/out/model.json "7 missing values"
 }
 check "each site learns that values are imputed" imputes 3
-check "also without masks" imputes 2
 
 counts_rows() {
     tables 'if (site == 1 && j < 3) age = ""; if (site == 2 && j > 135) sex = "NA"' &&
         describe "$@" --data csv:label=ill,missing=drop,scale=standard:t.csv --problem logistic &&
-        start --allow-unmasked && said 0.out "293 rows" "7 more rows are left out" &&
+        start --allow-unmasked && said 0.out "7 more rows are left out" &&
         is "$(json statistics <0/out/model.json | json left_out)" 7 left_out
 }
 check "each site learns how many rows are left out" counts_rows 3
-check "also without masks" counts_rows 3 --topology star
+check "also on a star" counts_rows 3 --topology star
 complete_rows() {
     here solve && said out "7 more rows are left out" && said err 'column "sex" has the most, 4 of 300' &&
         mv here/coefficients.csv first.csv && grep -v '^NA\|,,' all.csv >complete.csv && mv complete.csv all.csv &&
@@ -138,11 +153,11 @@ check "the short form imputes nothing" complete_rows
 
 # other_codes STATEMENTS: they change the marker of site 2.
 other_codes() {
-    tables "$1" && describe 3 --problem logistic && start --allow-unmasked && said 0.err "the run is masked" &&
+    tables "$1" && describe 3 --problem logistic && start --allow-unmasked &&
         said 0.out 'caveat: column "marker": node 2 has other levels or codes' &&
         json warnings <0/out/model.json | grep marker
 }
-check "a masked run finds the codes 1 and 2" other_codes 'if (site == 2) marker = 2 - marker'
+check "the sites find the codes 1 and 2" other_codes 'if (site == 2) marker = 2 - marker'
 check "also if one of them is rare" other_codes 'marker = (j % 12 == 0) + (site == 2)'
 
 one_file() {
@@ -172,38 +187,44 @@ check "a category of a small table is no identifier" few_rows
 
 site_effects() {
     tables 'marker = site == 2' && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start &&
-        is $ends 000 statuses && ends_early 0/out && has 0/out marker 0.0581513622598 0.256794359552
+        is $ends 000 statuses && ends_early 0/out && has 0/out marker 0.0581513622598
 }
 check "a column that is constant at each site does not keep the fit from its end" site_effects
+# No row with the level c is ill, so the likelihood has no maximum.
 separation() {
-    tables 'if (marker) ill = 1' && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start &&
-        is $ends 111 statuses && [ "$(json rounds <0/out/model.json)" -le 12 ] &&
-        is "$(json reached <0/out/model.json)" false reached && ! ls 0/out/coefficients.csv || return 1
+    tables 'if (marker) ill = 0; marker = marker ? "c" : j % 2 ? "a" : "b"' && describe 3 "$@" && start && is $ends 000 statuses || return 1
     for i in 0 1 2; do
-        said $i.err 'separation: column "marker"' skip=marker logistic:lambda=0.001 || return 1
+        said $i.err "the fit may not exist" || return 1
     done
 }
-check "all sites name a separation" separation
-refuses() {
-    here "$@"
-    is $? 1 status && said err 'separation: column "marker"'
-}
-check "and so does solve" refuses solve
-check "and run, with any method" refuses run --method cold
+check "all sites warn of a separation" separation --problem logistic
+check "also with gossip" separation --problem logistic --method newton-tracking --topology complete --rounds 200
+check "and with counts" separation --problem poisson
+warns() { here "$@" && said err "the fit may not exist" && test -s here/model.json; }
+check "run warns with any method" warns run --transport sim --method tree-lbfgs
+check "and with a large tolerance" warns run --transport sim --method acold --tolerance 1e-3
+names_term() { warns "$1" && said err 'no p-values, because model main has no result: the estimate of "marker=c" is infinite'; }
+check "the short form names the term, and still gives a model" names_term run
+check "and so does solve" names_term solve
+collinear() { tables 'marker = 2 * age' && here run && said err 'no p-values' '"marker" has no rows, is constant, or follows'; }
+check "collinear columns get a model too" collinear
+tiny() { tables && head -n 25 1/t.csv | cut -d, -f2,4 >all.csv && here run && said out "24 rows" p-value && ! grep refuse err; }
+check "the rule for sites does not apply to the own table" tiny
 
 # cox MARKER: the age is the time. The awk expression gives the marker.
 cox() {
     tables "marker = $1" &&
-        "$P2POPT" solve --data csv:label=ill,time=age:all.csv --problem cox --output here --force 2>err
+        "$P2POPT" solve csv:time=age,use=sex/marker:all.csv --label ill --output here --force 2>err
 }
 far_from_zero() {
     cox "j % 7" && set -- $(awk -F, '$1 == "marker" { print $2, $3 }' here/coefficients.csv) &&
         cox "1000000 + j % 7" && has here marker $1 $2
 }
 check "the Cox model keeps its digits with a column that is far from 0" far_from_zero
-monotone() { ! cox "$1" && said err 'separation: column "marker"'; }
+monotone() { ! cox "$1" && said err 'the estimate of "marker" is infinite'; }
 check "a monotone likelihood is a separation" monotone ill
-check "also if the risks overflow" monotone "-age * age * age"
+overflows() { ! cox "-age * age * age" && said err "has no result: its sums overflow"; }
+check "risks that overflow give no result either" overflows
 survival() {
     tables 'ill = ill ? "TRUE" : "FALSE"' && "$P2POPT" run csv:time=age:all.csv --label ill --output here --force >out &&
         said out "Cox regression, 300 rows, 160 events" && "$P2POPT" predict --model here all.csv >risks &&
@@ -212,18 +233,13 @@ survival() {
 check "the short form runs a Cox model, which predicts for a table with text as its label" survival
 names_event() {
     tables 'ill = ill ? "DECEASED" : "LIVING"' && ! "$P2POPT" solve csv:time=age:all.csv --label ill 2>err &&
-        said err '"DECEASED" and "LIVING"' cox:positive= &&
-        "$P2POPT" solve csv:time=age:all.csv --label ill --problem cox:positive=DECEASED --output here --force >out &&
+        said err '"DECEASED" and "LIVING"' "data option event=" &&
+        "$P2POPT" solve csv:time=age,event=DECEASED:all.csv --label ill --output here --force >out &&
         said out "160 events" "the event is ill=DECEASED" && said here/model.json '"event": "ill=DECEASED"'
 }
 check "an event in text must be declared, and the results name it" names_event
-evident() { tables 'ill = ill ? "Yes" : "no"' && one_machine solve && said out "the event is ill=Yes"; }
+evident() { tables 'ill = ill ? "Yes" : "no"' && study solve && said out "the event is ill=Yes"; }
 check "but yes is the event in any spelling" evident
-competing() { ! cox 'j % 7; ill *= 1 + j % 2' && said err "censored and event"; }
+competing() { ! cox 'j % 7; ill *= 1 + j % 2' && said err "two codes of an event"; }
 check "a Cox model refuses competing risks" competing
-
-agrees() { "$PYTHON" "$SRCDIR/tests/regression/compare.py" "$SRCDIR"/tests/regression/tables/*/; }
-if "$PYTHON" -c "" 2>/dev/null; then
-    check "public tables agree with R to 1e-8" agrees
-fi
 plan

@@ -17,8 +17,9 @@ table() {
 solve() { rm -rf t-model && "$P2POPT" solve "$@" >out 2>err; }
 
 # chooses NAMES CELLS OPTIONS PROBLEM [OPTION VALUE]: the first column is the label. The printed specs give the same model.
+# With --nodes the run is no study.
 chooses() {
-    table 60 "$1" "$2" >t.csv && solve t.csv --label 1 ${5-} ${6-} &&
+    table 60 "$1" "$2" >t.csv && solve t.csv --label 1 --nodes 1 ${5-} ${6-} &&
         said err "csv:$3,missing=drop,scale=standard:t.csv" && grep -e "--problem $4\$" err &&
         eval "\"\$P2POPT\" solve $(sed -n 's/.*as options: //p' err) --output again.json" &&
         cmp again.json t-model/model.json && rm again.json && "$P2POPT" predict --model t-model/model.json t.csv
@@ -46,8 +47,8 @@ long=$(printf '%0130d' 0 | tr 0 a)
 check "long names become numbers" chooses y,$long,b$long,x 'ill, 1, 1, x' label=y,skip=2/3 logistic
 
 other_files() {
-    table 60 'y,9,3' 'ill, x, j % 4' | tr ,. ';,' >t.txt && solve t.txt --label y &&
-        said err csv:label=y,header=yes, "semicolon, decimal comma" &&
+    table 60 'y,9,3' 'ill, x, j % 4' | tr ,. ';,' >t.txt && solve t.txt --label y && said out p-value &&
+        solve t.txt --label y --nodes 1 && said err csv:label=y,header=yes, "semicolon, decimal comma" &&
         table 60 y,x 'ill, x' | solve - --label y && said out "--model model/model.json" && test -s model/model.json
 }
 check "other suffixes, separators and headers, and a pipe" other_files
@@ -88,10 +89,12 @@ patients() {
 mkdir 0 1 2 && patients 0 300 >0/mine.csv && patients 1 200 >1/mine.csv && patients 2 25 >2/mine.csv
 { cat 0/mine.csv && sed 1d 1/mine.csv && sed 1d 2/mine.csv; } >all.csv
 runs() {
-    "$P2POPT" run all.csv --label ill >out 2>err && said err "--nodes 4" 'left out as identifiers: "patient"' &&
-        said out "machine precision)" "p2popt predict --model all-model/model.json" && is_optimal all-model/model.json
+    "$P2POPT" run all.csv --label ill --force "$@" >out 2>err && said err 'left out as identifiers: "patient"' &&
+        said out "p2popt predict --model all-model/model.json" && is_optimal all-model/model.json
 }
 check "run ends with the model of statsmodels" runs
+swarm_runs() { runs --transport tcp && said err "--nodes 4" && said out "machine precision)"; }
+check "and so does a swarm" swarm_runs
 keeps() {
     for command in run solve; do
         ! "$P2POPT" $command all.csv --label sex -p logistic:positive=male 2>err && said err --force && is_optimal all-model/model.json || return 1

@@ -105,21 +105,19 @@ has_one_solution(const p2p_objective *f)
     return 1;
 }
 
-/* If the solver fails, the run continues without a solution, unless a plain fit does not exist. */
-static p2p_status
+/* If the solver fails, the run continues without a solution. */
+static void
 solve(p2p_objective *f)
 {
     const size_t dim = p2p_objective_dim(f);
     const int is_plain = p2p_problem_is_plain_fit(local_objective_first(f));
     double *x;
-    p2p_status st;
 
     if (dim > SOLVER_MOST || !(is_plain || has_one_solution(f)) || (x = calloc(dim, sizeof *x)) == NULL)
-        return P2P_OK;
-    if ((st = local_objective_solve(f, (p2p_solver_config){ 0 }, x, NULL)) == P2P_OK)
+        return;
+    if (local_objective_solve(f, (p2p_solver_config){ 0 }, x, NULL) == P2P_OK)
         p2p_objective_set_solution(f, x);
     free(x);
-    return is_plain && st == P2P_EDIVERGED ? st : P2P_OK;
 }
 
 p2p_status
@@ -133,7 +131,8 @@ known_optimum(const char *wish, const p2p_swarm *swarm, p2p_objective *f)
         return read_solution(wish, f);
     if (find_shipped(swarm, p2p_problem_spec(local_objective_first(f)), path, sizeof path))
         return read_solution(path, f);
-    return solve(f);
+    solve(f);
+    return P2P_OK;
 }
 
 void

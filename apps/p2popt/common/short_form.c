@@ -53,6 +53,22 @@ short_form_name_table(const command *cmd, short_form *self, const char *file)
     short_form_name_output(self, file);
 }
 
+static bool
+needs_study(const short_form *self)
+{
+    return self->choice.problem_spec.s[0] == '\0';
+}
+
+void
+short_form_no_study(const command *cmd, short_form *self, p2p_status status)
+{
+    snprintf(self->no_study.s, sizeof self->no_study.s, "%s", p2p_last_error());
+    if (needs_study(self) && status == P2P_ENOTSUP)
+        exit(command_usage_error(cmd, "the Cox model of the option time needs a study, but %s", self->no_study.s));
+    if (needs_study(self))
+        exit(command_failure(cmd, status));
+}
+
 /* Returns NULL if the command line is no short form. */
 static const char *
 file_of(const command *cmd, const short_form *self, int argc, char **argv, const char *data)
@@ -88,6 +104,11 @@ short_form_choose(const command *cmd, short_form *self, int argc, char **argv, c
     };
     if ((st = find_table(self, file)) != P2P_OK || (st = p2p_table_choose(&self->choice)) != P2P_OK)
         exit(command_failure(cmd, st));
+    if (needs_study(self) && !self->allows_study)
+        exit(command_usage_error(cmd,
+                                 "%s: the Cox model of the option time needs a study: expected the command "
+                                 "invite, run or solve",
+                                 file));
     short_form_name_output(self, file);
     *data = self->choice.data_spec.s;
     *problem = self->choice.problem_spec.s;
@@ -109,15 +130,6 @@ decides_nodes(const p2p_swarm *swarm)
     return has_size || (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_BY_COLUMN);
 }
 
-/* Each node of a Cox model is a stratum. */
-static size_t
-usual_nodes(const p2p_table_choice *choice)
-{
-    if (p2p_spec_traits("problem", choice->problem_spec.s) & P2P_SPEC_STRATIFIED)
-        return 1;
-    return choice->rows < NODES ? choice->rows : NODES;
-}
-
 int
 short_form_take(const command *cmd, short_form *self, int argc, char **argv, p2p_swarm *swarm, size_t *nodes)
 {
@@ -129,12 +141,14 @@ short_form_take(const command *cmd, short_form *self, int argc, char **argv, p2p
     if (self->choice.path == NULL)
         return 0;
     if ((st = p2p_swarm_set(swarm, "data", data)) != P2P_OK ||
-        (st = p2p_swarm_set(swarm, "problem", problem)) != P2P_OK ||
+        (!needs_study(self) && (st = p2p_swarm_set(swarm, "problem", problem)) != P2P_OK) ||
         (is_own && (st = p2p_swarm_set(swarm, "shard", "own")) != P2P_OK))
         exit(command_failure(cmd, st));
     self->is_own = is_own;
-    if (nodes != NULL && *nodes == 0 && !decides_nodes(swarm))
-        *nodes = self->nodes = usual_nodes(&self->choice);
+    if (nodes != NULL && *nodes == 0 && !decides_nodes(swarm)) {
+        self->nodes = self->choice.rows < NODES ? self->choice.rows : NODES;
+        *nodes = self->nodes;
+    }
     return 1;
 }
 
@@ -154,8 +168,8 @@ short_form_print(const command *cmd, const short_form *self)
         terminal_line(stderr, "%s %s: each column of numbers is scaled to mean 0 and variance 1", command_program,
                       cmd->name);
     if (self->no_study.s[0] != '\0')
-        terminal_line(stderr, "%s %s: this run is no study, because %s", command_program, cmd->name,
-                      self->no_study.s);
+        terminal_line(stderr, "%s %s: this run is no study and has no p-values, because %s", command_program,
+                      cmd->name, self->no_study.s);
     if (self->is_own) {
         terminal_line(stderr, "%s %s: each site reads its own file at the path %s", command_program, cmd->name,
                       self->path.s);

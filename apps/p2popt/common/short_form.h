@@ -4,6 +4,8 @@
 
 #include "common/command.h"
 
+#include <stdbool.h>
+
 enum { OPTION_LABEL = 1900 };
 
 /* clang-format off */
@@ -13,6 +15,7 @@ enum { OPTION_LABEL = 1900 };
 /** Zero it first. */
 typedef struct {
     const char *label;       /* the argument of --label */
+    bool allows_study;       /* the command tries to make a study of it */
     p2p_table_choice choice; /* choice.path is NULL without the short form */
     p2p_text path;
     char output[P2P_TEXT_MAX + 8];
@@ -36,6 +39,9 @@ void short_form_choose(const command *cmd, short_form *self, int argc, char **ar
  * @param nodes 0: the short form chooses the number, unless the swarm decides it. NULL: each site has its own file.
  */
 int short_form_take(const command *cmd, short_form *self, int argc, char **argv, p2p_swarm *swarm, size_t *nodes);
+
+/** Note the last error as the reason why this is no study. It ends the process if only a study has the model. */
+void short_form_no_study(const command *cmd, short_form *self, p2p_status status);
 
 /** Set only `output`, from the name of the file without its suffixes. The file need not exist. */
 void short_form_name_output(short_form *self, const char *file);

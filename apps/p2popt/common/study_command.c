@@ -4,9 +4,11 @@
 #include "common/output_file.h"
 #include "common/terminal.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 int
@@ -29,20 +31,35 @@ study_print(const command *cmd, const p2p_study *study, const char *folder, int 
     return (st = p2p_study_check(study)) == P2P_OK ? EXIT_OK : command_failure(cmd, st);
 }
 
-static void
-check_options(const command *cmd)
+/* Returns the first given option that a list such as " json help " lacks, or NULL. */
+static const char *
+option_beyond(const command *cmd, const char *allowed)
 {
-    static const char allowed[] = " study output force json quiet help ";
-
     for (const command_option *row = cmd->options; row->name != NULL; row++) {
         char word[80];
 
         snprintf(word, sizeof word, " %s ", row->name);
         if (row->code > 0 && command_is_given(row->code) && strstr(allowed, word) == NULL)
-            exit(command_usage_error(cmd, "--%s does nothing with --study: expected only --output, --force or --json",
-                                     row->name));
+            return row->name;
     }
+    return NULL;
 }
+
+/* It destroys the study. Returns an exit status. */
+static int
+publish(const command *cmd, p2p_study *study, const char *output, int json)
+{
+    p2p_status st = P2P_OK;
+    int status;
+
+    if (output != NULL && (st = output_folder(output)) == P2P_OK)
+        st = p2p_study_write(study, output);
+    status = st == P2P_OK ? study_print(cmd, study, output, json) : command_failure(cmd, st);
+    p2p_study_destroy(&study);
+    return status;
+}
+
+/* ---- the option --study */
 
 static void
 warn(const char *line)
@@ -53,19 +70,90 @@ warn(const char *line)
 int
 study_rehearse(const command *cmd, const char *path, const char *output, int json, int argc, char **argv)
 {
+    const char *option = option_beyond(cmd, " study output force json quiet help ");
     p2p_study *study = NULL;
     p2p_status st;
-    int status;
 
-    check_options(cmd);
+    if (option != NULL)
+        return command_usage_error(cmd, "--%s does nothing with --study: expected only --output, --force or --json",
+                                   option);
     if (optind == argc)
         return command_usage_error(cmd, "--study %s: expected a table for each site", path);
     command_protect_in(cmd, output, "study.json");
     command_protect_in(cmd, output, "model.json");
     st = p2p_study_solve(&study, path, NULL, (const char *const *)argv + optind, (size_t)(argc - optind), warn);
-    if (st == P2P_OK && output != NULL && (st = output_folder(output)) == P2P_OK)
-        st = p2p_study_write(study, output);
-    status = st == P2P_OK ? study_print(cmd, study, output, json) : command_failure(cmd, st);
-    p2p_study_destroy(&study);
-    return status;
+    return st == P2P_OK ? publish(cmd, study, output, json) : command_failure(cmd, st);
+}
+
+/* ---- the short form */
+
+/* The files of an earlier swarm do not belong to the model of the study. */
+static void
+remove_file(const char *folder, const char *name)
+{
+    char path[4200];
+
+    if ((size_t)snprintf(path, sizeof path, "%s/%s", folder, name) < sizeof path)
+        unlink(path);
+}
+
+static bool
+is_one_file(const char *output)
+{
+    struct stat about;
+
+    if (fnmatch("*.json", output, 0) == 0 || fnmatch("*.npy", output, 0) == 0)
+        return true;
+    return stat(output, &about) == 0 && !S_ISDIR(about.st_mode);
+}
+
+/* One user owns all rows, so the rule for sites does not apply. The caller destroys *out after an error too. */
+static p2p_status
+solve_table(const command *cmd, const short_form *table, const char *output, p2p_study **out)
+{
+    const char *option = option_beyond(cmd, " label data problem output force json quiet help ");
+    p2p_text data;
+    const char *path = data.s;
+    char *text;
+    p2p_status st;
+
+    if (option != NULL)
+        return p2p_fail(P2P_ENOTSUP, "a study has no option --%s", option);
+    if (is_one_file(output))
+        return p2p_fail(P2P_ENOTSUP, "a study needs a folder as its --output");
+    st = p2p_study_draft(&table->choice, &text, &data);
+    if (st == P2P_OK)
+        st = p2p_study_solve(out, "the study", text, &path, 1, NULL);
+    free(text);
+    return st == P2P_OK ? p2p_study_check(*out) : st;
+}
+
+void
+study_fit_table(const command *cmd, short_form *table, const char *output, int json)
+{
+    static const char *const results[] = { "model.json", "study.json", "study.yaml", "solution.npy", "run.jsonl" };
+    p2p_study *study = NULL;
+    p2p_status st;
+    int status;
+
+    if (table->choice.path == NULL)
+        return;
+    st = solve_table(cmd, table, output, &study);
+    if (st != P2P_OK) {
+        p2p_study_destroy(&study);
+        short_form_no_study(cmd, table, st);
+        return;
+    }
+    for (size_t i = 0; i < sizeof results / sizeof *results; i++)
+        command_protect_in(cmd, output, results[i]);
+    table->is_study = 1;
+    short_form_print(cmd, table);
+    status = publish(cmd, study, output, json);
+    if (status != EXIT_OK)
+        exit(status);
+    remove_file(output, "solution.npy");
+    remove_file(output, "run.jsonl");
+    if (!json)
+        short_form_print_next(table);
+    exit(command_flush(cmd));
 }

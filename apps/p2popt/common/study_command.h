@@ -2,7 +2,7 @@
 #ifndef STUDY_COMMAND_H
 #define STUDY_COMMAND_H
 
-#include "common/command.h"
+#include "common/short_form.h"
 
 enum { OPTION_STUDY = 1901 };
 
@@ -15,5 +15,11 @@ int study_print(const command *cmd, const p2p_study *study, const char *folder, 
 
 /** Rehearse a study on the tables that are the remaining operands. output may be NULL. Returns an exit status. */
 int study_rehearse(const command *cmd, const char *path, const char *output, int json, int argc, char **argv);
+
+/**
+ * Fit the study that the short form stands for, and end the process. It returns if the command line is no short form,
+ * or if no study fits. The table then has the reason.
+ */
+void study_fit_table(const command *cmd, short_form *table, const char *output, int json);
 
 #endif

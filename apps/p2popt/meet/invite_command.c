@@ -187,7 +187,7 @@ draft_study(invite_request *p, p2p_swarm *swarm)
                                    : p2p_study_draft(&p->table.choice, &text, &data);
 
     if (st == P2P_ENOTSUP) {
-        snprintf(p->table.no_study.s, sizeof p->table.no_study.s, "%s", p2p_last_error());
+        short_form_no_study(&p->cmd, &p->table, st);
         return;
     }
     if (st == P2P_OK && (st = p2p_swarm_set(swarm, "data", data.s)) == P2P_OK)
@@ -205,6 +205,7 @@ take_table(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
     if (optind < argc && strchr(argv[optind], ':') == NULL && strcmp(argv[optind], "-") != 0 &&
         access(argv[optind], R_OK) != 0)
         exit(command_failure(&p->cmd, p2p_fail(P2P_EIO, "%s: cannot be read: %s", argv[optind], strerror(errno))));
+    p->table.allows_study = true;
     short_form_take(&p->cmd, &p->table, argc, argv, swarm, NULL);
     if (!(p->has_table = *p2p_swarm_get(swarm, "data") != '\0')) {
         if (swarm_arguments_given("problem") || p->choice.links_given ||

@@ -52,8 +52,6 @@ node_model_choose(node_outcome *o, const last_model *kept)
 
     o->x = end != P2P_END_FAILED ? p2p_node_solution(o->node) : (p2p_view){ 0 };
     o->round = o->last->round;
-    if (end < P2P_END_STOPPED)
-        p2p_node_fit(o->node, &o->fit);
     if (end >= P2P_END_STOPPED && kept->round > 0) {
         o->x = p2p_view_of(kept->x);
         o->round = kept->round;
@@ -76,8 +74,7 @@ model_of(const node_outcome *o, const solved *s)
                               .reached = model_output_reached(o->reached),
                               .rounds = o->round,
                               .tolerated = p2p_swarm_tolerated(o->swarm),
-                              .end = p2p_node_end(o->node),
-                              .fit = &o->fit };
+                              .end = p2p_node_end(o->node) };
 
     site_shares_describe(&o->shares, &training);
     return (model_output){ s->problem, s->x, training, o->failed };

@@ -22,10 +22,9 @@ typedef struct {
     site_shares shares;
     p2p_view x;     /* the model; no data: there is none */
     uint32_t round; /* of x */
-    p2p_fit fit;    /* of x */
 } node_outcome;
 
-/** Set x, round and fit. A run that ends early takes the kept model, because its iterate may be partial or not finite. */
+/** Set x and round. A run that ends early takes the kept model, because its iterate may be partial or not finite. */
 void node_model_choose(node_outcome *outcome, const last_model *kept);
 /** Write FOLDER/model.json. The outcome must have a model. */
 p2p_status node_model_write(const node_outcome *outcome, const char *folder);

@@ -27,7 +27,7 @@ coefficient_table_write(const p2p_model *model, const char *folder)
     char path[4200];
 
     snprintf(path, sizeof path, "%s/" COEFFICIENT_FILE, folder);
-    if (table != NULL && (table->note == NULL || p2p_model_describe(model)->end < P2P_END_STOPPED))
+    if (table != NULL && p2p_model_describe(model)->end < P2P_END_STOPPED)
         return p2p_statistics_write(table, path);
     if (is_table(path))
         unlink(path);

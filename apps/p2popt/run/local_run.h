@@ -28,7 +28,6 @@ typedef struct {
     p2p_end end; /* for the page */
     output_file rounds;
     last_model model;    /* the result if no node finishes the run */
-    p2p_fit fit;         /* of the solution */
     failed_sites lost;   /* processes that ended without a result */
     failed_sites failed; /* nodes that others could not reach. At the end, also the lost ones */
     failure_reasons *reasons;

@@ -35,8 +35,7 @@ model_of(const local_run *run, const run_outcome *o, const double *x)
                                     .rounds = o->last.round,
                                     .ignored = run->is_byzantine,
                                     .tolerated = p2p_swarm_tolerated(run->swarm),
-                                    .end = o->end,
-                                    .fit = &run->fit };
+                                    .end = o->end };
     model_output model = { local_objective_first(run->objective), x, training, &run->failed };
 
     site_shares_describe(&o->shares, &model.training);
@@ -315,7 +314,6 @@ report_solution(local_run *run, double seconds, double *x)
     p2p_monitor_result(run->monitor, x, NULL);
     if (outcome.lost > 0)
         measure_again(run, &outcome, x);
-    is_written(run, p2p_objective_fit(run->objective, x, &run->fit));
     outcome.output = run->request.output != NULL && write_results(run, &outcome, x) ? run->request.output : NULL;
     if (run->request.saving.resume && outcome.last.resumed >= outcome.last.verdict.limit)
         fprintf(stderr, "p2popt run: nothing left to do: the checkpoints are from round %u, and --rounds is %u\n",

@@ -186,8 +186,10 @@ run_request_read(run_request *self, const command *cmd, p2p_swarm *swarm, web_pa
     check_profile(self, swarm);
     if (self->kill.round > 0 && !run_has_processes(self))
         exit(command_usage_error(cmd, "--kill: expected --transport tcp or ipc; the simulator has sim:churn=N"));
+    self->table.allows_study = true;
     short_form_take(cmd, &self->table, argc, argv, swarm, &self->nodes);
     self->output = short_form_output(&self->table, self->output);
+    study_fit_table(cmd, &self->table, self->output, self->json);
     protect_results(self);
     short_form_print(cmd, &self->table);
 }

@@ -87,7 +87,6 @@ typedef struct {
     size_t count, dim;
     double *x;
     p2p_solver_result found;
-    p2p_fit fit;
     double smoothness, convexity, accuracy, validation; /* NaN: none */
     double seconds;
 } solution;
@@ -106,7 +105,7 @@ check_request(const solve_request *r)
 static solve_request
 read_request(int argc, char **argv)
 {
-    static short_form table;
+    static short_form table = { .allows_study = true };
     solve_request r = { .table = &table, .seed = 1 };
     const char *study = NULL;
     int opt;
@@ -155,6 +154,7 @@ read_request(int argc, char **argv)
     short_form_choose(&solve_command, &table, argc, argv, &r.data, &r.problem, r.shard);
     if (!r.check)
         r.output = short_form_output(&table, r.output);
+    study_fit_table(&solve_command, &table, r.output, r.json);
     check_request(&r);
     command_protect(&solve_command, r.output);
     command_protect_in(&solve_command, r.output, "model.json");
@@ -211,7 +211,7 @@ describe(solution *s)
     }
     s->accuracy = p2p_objective_accuracy(s->objective, s->x);
     p2p_objective_validate(s->objective, s->x, &validation_value, &s->validation);
-    return p2p_objective_fit(s->objective, s->x, &s->fit);
+    return P2P_OK;
 }
 
 /* ---- answers */
@@ -246,8 +246,7 @@ model_of(const solution *s, const solve_request *r)
                                     .data = r->data,
                                     .nodes = s->count,
                                     .value = s->found.value,
-                                    .reached = model_output_reached(s->found.converged),
-                                    .fit = &s->fit };
+                                    .reached = model_output_reached(s->found.converged) };
 
     return (model_output){ s->parts[0], s->x, training, NULL };
 }

@@ -1,11 +1,10 @@
 /*
- * The table of coefficients of a regression, with standard errors, intervals and p-values. p2popt-regression(7) has the
- * formulas. Pass the fit of a node or of an objective to p2p_model_new, and get the table from the model.
+ * The table of coefficients of a regression. Only the model of a study has standard errors, intervals and p-values.
+ * p2popt-regression(7) has the formulas.
  */
 #ifndef P2POPT_STATISTICS_H
 #define P2POPT_STATISTICS_H
 
-#include <p2popt/fit.h>
 #include <p2popt/model.h>
 #include <p2popt/objective.h>
 
@@ -15,27 +14,8 @@ extern "C" {
 
 /* ---- fits */
 
-/**
- * Returns 1 for a regression without a penalty, on a table or on rows from memory, with at most 1024 doubles in x.
- * p2p_objective_solve and the method `newton` then fail with P2P_EDIVERGED if there is no unique maximum of the
- * likelihood. The message names the column and the remedy.
- */
+/** Returns 1 for a regression without a penalty, on a table or on rows from memory, with at most 1024 doubles in x. */
 P2P_API int p2p_problem_is_plain_fit(const p2p_problem *problem);
-
-/**
- * Get the fit at p2p_node_solution, after the run. Its standard errors belong to the node. The member `rows` is 0 if
- * the method is not `newton`, or has not converged.
- */
-P2P_API void p2p_node_fit(const p2p_node *self, p2p_fit *out);
-
-/**
- * Compute the fit at x, which any method may have found. Its standard errors belong to the objective, until the next
- * call. The member `rows` is 0 if the model has no table of coefficients, or if x is more than a hundredth of a standard
- * error from the minimiser.
- *
- * @return P2P_OK; P2P_EINVAL: an argument is NULL; P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_objective_fit(p2p_objective *self, const double *x, p2p_fit *out);
 
 /**
  * Test a logistic, Poisson or softmax regression without a penalty for separation, on the rows of this problem. See
@@ -58,6 +38,14 @@ typedef struct {
     double ratio, ratio_low, ratio_high; /* exp of estimate, low and high */
 } p2p_term;
 
+/** The figures of a whole fit. A number is NaN if the model does not have it. */
+typedef struct {
+    double rows;   /* of all sites that the fit includes */
+    double events; /* positive labels, or uncensored times */
+    double deviance, log_likelihood, aic;
+    double dispersion, degrees; /* of a linear model: the variance of the residuals, and its degrees of freedom */
+} p2p_fit;
+
 /** The table of coefficients of a regression. */
 typedef struct {
     size_t size;       /* sizeof(p2p_statistics) of the library */
@@ -67,7 +55,7 @@ typedef struct {
     const p2p_term *terms;
     size_t term_count;
     int has_intercept; /* it is the first term */
-    p2p_fit fit;       /* without `errors`. An unknown number is NaN */
+    p2p_fit fit;       /* all numbers are NaN outside a study */
     /** Facts that a report of the table must mention, such as imputed values or a missing site. */
     const char *const *caveats;
     size_t caveat_count;

@@ -19,9 +19,10 @@ typedef struct {
     const char *shard;   /* a shard rule. NULL: contiguous */
 
     /* results */
-    p2p_text data_spec, problem_spec;
-    size_t rows;        /* with a label. 0: the file is on another machine */
-    char reasons[2048]; /* one line for each choice. Each line ends with '\n' */
+    p2p_text data_spec;
+    p2p_text problem_spec; /* "": a Cox model, which only a study can fit */
+    size_t rows;           /* with a label. 0: the file is on another machine */
+    char reasons[2048];    /* one line for each choice. Each line ends with '\n' */
 } p2p_table_choice;
 
 /**

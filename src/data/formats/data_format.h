@@ -14,7 +14,7 @@ enum { P2PI_DECIMAL_POINT = 1, P2PI_DECIMAL_COMMA }; /* option decimal; 0: auto 
 /** The options of all tables. A list has '/' between its words. */
 typedef struct {
     p2p_text label, use, skip, text, na, arrays;
-    p2p_text weight, offset, exposure, trials, time, reference, site;
+    p2p_text weight, offset, exposure, trials, time, event, reference, site;
     int64_t scale, missing, index, delimiter, decimal, header;
 } p2pi_table_param;
 
@@ -35,6 +35,7 @@ typedef struct {
         P2PI_TABLE_OPTION(exposure, P2P_OPT_TEXT, "", NULL, "column whose logarithm is added to the score"),         \
         P2PI_TABLE_OPTION(trials, P2P_OPT_TEXT, "", NULL, "column of the trials, whose successes are the label"),    \
         P2PI_TABLE_OPTION(time, P2P_OPT_TEXT, "", NULL, "column of the time until the event or the censoring"),      \
+        P2PI_TABLE_OPTION(event, P2P_OPT_TEXT, "", NULL, "with time: the label that means the event"),               \
         P2PI_TABLE_OPTION(reference, P2P_OPT_TEXT, "", NULL, "reference levels, as COLUMN=LEVEL; empty: the first"), \
         P2PI_TABLE_OPTION(site, P2P_OPT_TEXT, "", NULL,                                                              \
                           "text of an added column site; auto: an effect for each site")

@@ -243,12 +243,6 @@ p2pi_verdict_asks_to_stop(const p2pi_machine *self)
            node->now - node->graph.changed_at >= node->values->return_timeout;
 }
 
-p2p_fit
-p2pi_verdict_fit(const p2pi_machine *self)
-{
-    return self->engine != NULL ? p2pi_engine_conclusion(self->engine).fit : (p2p_fit){ .rows = 0 };
-}
-
 /* ---- the verdict. A robust swarm has no checks, so each node compares the result with x_0 by itself */
 
 static uint32_t

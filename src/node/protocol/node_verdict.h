@@ -26,7 +26,5 @@ void p2pi_verdict_gradient(p2pi_machine *self, size_t layer);
 p2pi_verdict p2pi_verdict_of(const p2pi_machine *self);
 /** Returns 1 if the method has met the tolerance without some nodes, and return-timeout has passed. */
 int p2pi_verdict_asks_to_stop(const p2pi_machine *self);
-/** As p2p_node_fit. */
-p2p_fit p2pi_verdict_fit(const p2pi_machine *self);
 
 #endif

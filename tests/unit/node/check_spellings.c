@@ -94,7 +94,7 @@ END_TEST
 
 START_TEST(another_spelling_keeps_the_masks)
 {
-    p2p_swarm *s = swarm_of(3, KEYS("topology=complete:", "method=newton:", "shard=own:", "aggregator=mean:",
+    p2p_swarm *s = swarm_of(3, KEYS("topology=complete:", "method=proximal-newton:", "shard=own:", "aggregator=mean:",
                                     "compressor=identity:", "channel=none:"));
 
     ck_assert_pstr_eq(p2p_swarm_unmasked(s), NULL);

@@ -43,35 +43,30 @@ sample_cells(void)
     return cells_data;
 }
 
-/* The own rows of a site, with weights from 0 and with offsets. Its times have ties. */
+/* The own rows of a site, with weights from 0 and with offsets. */
 static p2p_data *
-sample_study(int has_times)
+sample_study(void)
 {
     p2p_data *study = sample_data();
 
     study->own = 1;
     ck_ok(p2pi_data_add_auxiliary(study, P2PI_WEIGHTS));
     ck_ok(p2pi_data_add_auxiliary(study, P2PI_OFFSETS));
-    if (has_times)
-        ck_ok(p2pi_data_add_auxiliary(study, P2PI_TIMES));
     for (size_t j = 0; j < ROWS; j++) {
         study->auxiliary[P2PI_WEIGHTS][j] = (double)(j % 4) / 2;
         study->auxiliary[P2PI_OFFSETS][j] = (double)(j % 3) / 5;
-        if (has_times)
-            study->auxiliary[P2PI_TIMES][j] = (double)(j % 5);
     }
     return study;
 }
 
-static p2p_data *data, *cells, *counts, *times;
+static p2p_data *data, *cells, *counts;
 
 static void
 open_data(void)
 {
     data = sample_data();
     cells = sample_cells();
-    counts = sample_study(0);
-    times = sample_study(1);
+    counts = sample_study();
 }
 
 static void
@@ -80,7 +75,6 @@ close_data(void)
     p2p_data_destroy(&data);
     p2p_data_destroy(&cells);
     p2p_data_destroy(&counts);
-    p2p_data_destroy(&times);
 }
 
 static const char *const specs[] = {
@@ -94,7 +88,6 @@ static const char *const specs[] = {
     "logistic:lambda=0.05,intercept=yes",
     "logistic-nc:lambda=0.2",
     "poisson:lambda=0.05,intercept=yes",
-    "cox:lambda=0.05",
     "svm:gamma=0.5",
     "softmax:lambda=0.01",
     "softmax:lambda=0.01,intercept=yes",
@@ -130,8 +123,6 @@ open_problem(const char *spec, p2p_dtype type)
         rows = cells;
     else if (strncmp(spec, "poisson", 7) == 0)
         rows = counts;
-    else if (strncmp(spec, "cox", 3) == 0)
-        rows = times;
     ck_ok(p2p_problem_new(&problem, spec, draws ? NULL : rows, type, 0, 3, 7));
     ck_assert_uint_le(p2p_problem_dim(problem), MOST);
     return problem;

@@ -223,12 +223,14 @@ START_TEST(separable_data_have_no_minimum)
     p2p_data *data;
     p2p_problem *problem;
     p2p_objective *f;
+    p2p_solver_result result = { .size = sizeof result };
     double x = 0;
 
     ck_ok(p2p_data_from_dense(&data, 4, 1, a, labels));
     ck_ok(p2p_problem_new(&problem, "logistic:lambda=0", data, P2P_F64, 0, 1, 1));
     ck_ok(p2p_objective_from_problems(&f, &problem, 1));
-    ck_fails(p2p_objective_solve(f, NULL, &x, NULL), P2P_EDIVERGED, "separation: column \"x1\"");
+    ck_ok(p2p_objective_solve(f, NULL, &x, &result));
+    ck_assert(result.warning != NULL && strstr(result.warning, "the fit may not exist") != NULL);
     p2p_problem_destroy(&problem);
     p2p_objective_destroy(&f);
     p2p_data_destroy(&data);

@@ -1,9 +1,7 @@
-/* Plain fits of hard tables. tests/swarm/regression.sh compares ordinary ones with R. */
+/* Plain fits of hard tables. tests/study compares ordinary ones with R. */
 #include "failing_memory.h"
 #include "runner.h"
 #include "statistics/distributions.h"
-#include "statistics/fitter.h"
-#include "statistics/pooled_fit.h"
 
 #include <math.h>
 #include <p2popt/unstable/all.h>
@@ -33,14 +31,15 @@ END_TEST
 
 /* ---- tables with the columns a, b, c, the text g, and the label y */
 
-enum { ROWS = 300, NODES = 3, DIM = 7, C = 2, G = 3, STEPS_MAX = 12 };
+enum { ROWS = 300, NODES = 3, DIM = 7, C = 2, G = 3 };
 
 static struct row {
     double a, b, c, y;
     char g;
 } rows[ROWS];
 static p2p_objective *objective;
-static double x[DIM];
+static double x[2 * DIM];   /* softmax has a score for each class */
+static const char *warning; /* of the last solution */
 
 /* Multiples of 1/1024 stay exact in sums. */
 static void
@@ -90,23 +89,18 @@ open_table(const char *problem, const char *scale)
 static p2p_status
 solve(void)
 {
-    const p2p_solver_config config = { sizeof config, .iterations = STEPS_MAX + 1 };
     p2p_solver_result result = { .size = sizeof result };
-    const p2p_status st = p2p_objective_solve(objective, &config, x, &result);
+    const p2p_status st = p2p_objective_solve(objective, NULL, x, &result);
 
     ck_assert(st != P2P_OK || result.converged);
+    warning = result.warning;
     return st;
 }
 
 static p2p_status
 make_model(p2p_model **out)
 {
-    p2p_fit fit;
-    const p2p_status st = p2p_objective_fit(objective, x, &fit);
-
-    return st != P2P_OK ? st
-                        : p2p_model_new(out, p2p_objective_problems(objective, NULL)[0], x,
-                                        &(p2p_training){ sizeof(p2p_training), .fit = &fit });
+    return p2p_model_new(out, p2p_objective_problems(objective, NULL)[0], x, NULL);
 }
 
 static p2p_term
@@ -140,92 +134,52 @@ START_TEST(hard_columns_keep_eight_digits)
         r->c = changes[_i / 4].shift + changes[_i / 4].slope * r->a + factor * r->c;
     hard = term_of_c(problem, scale);
     ck_assert_double_eq_tol(hard.estimate * factor / easy.estimate, 1, 1e-8);
-    ck_assert_double_eq_tol(hard.standard_error * factor / easy.standard_error, 1, 1e-8);
 }
 END_TEST
 
-typedef enum { CONSTANT, ZERO, SUM, NESTED, ONE_CLASS, COMPLETE, OBLIQUE, QUASI, LEVEL, REFERENCE, DEFECTS } defect;
+typedef enum { ONE_CLASS, COMPLETE, OBLIQUE, QUASI, LEVEL, REFERENCE, DEFECTS } defect;
 
 static void
-spoil(struct row *r, defect kind)
+separate(struct row *r, defect kind)
 {
-    const double c[DEFECTS] = {
-        [CONSTANT] = 0.1, [SUM] = 3 * r->a + r->b, [NESTED] = r->g == 'w', [QUASI] = round(r->c)
-    };
     const double y[DEFECTS] = { [COMPLETE] = r->a > 0.2,
                                 [OBLIQUE] = r->a + r->c > 0,
-                                [QUASI] = c[QUASI] + r->y > 0.5,
-                                [LEVEL] = r->y || r->g == 'v',
+                                [QUASI] = round(r->c) + r->y > 0.5,
+                                [LEVEL] = r->y && r->g != 'v',
                                 [REFERENCE] = r->y && r->g != 'u' };
 
-    if (kind < ONE_CLASS || kind == QUASI)
-        r->c = c[kind];
-    if (kind >= ONE_CLASS)
-        r->y = y[kind];
+    r->c = kind == QUASI ? round(r->c) : r->c;
+    r->y = y[kind];
 }
 
-START_TEST(a_fit_that_does_not_exist_is_explained_early)
+START_TEST(the_solver_warns_of_a_separation)
 {
-    static const char *const messages[DEFECTS] = {
-        [CONSTANT] = "column \"c\" is constant",
-        [ZERO] = "column \"c\" is constant",
-        [SUM] = "column \"c\" is collinear with \"a\", \"b\", so",
-        [NESTED] = "column \"g=w\" is collinear with \"c\", so",
-        [ONE_CLASS] = "the label \"y\" has only one class in all 300 rows",
-        [COMPLETE] = "separation: column \"a\" predicts",
-        [OBLIQUE] = "\" predict the label",
-        [QUASI] = "separation: column \"c\" predicts",
-        [LEVEL] = "separation: column \"g=v\" predicts",
-        [REFERENCE] = "separation: column \"g\" predicts",
-    };
-    const defect kind = (defect)(_i / 2);
-
     for (struct row *r = rows; r < rows + ROWS; r++)
-        spoil(r, kind);
+        separate(r, (defect)(_i / 2));
     open_table("logistic", scales[_i % 2]);
-    ck_fails(solve(), P2P_EDIVERGED, messages[kind]);
-    if (kind == ONE_CLASS)
-        return;
-    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "logistic:lambda=0.001"));
-    open_table("logistic:lambda=0.001", "standard");
-    ck_ok(p2p_objective_solve(objective, NULL, x, NULL));
-}
-END_TEST
-
-/* For many steps, a row that is far out and has the expected label looks like a separation. */
-START_TEST(an_outlier_is_no_separation)
-{
-    rows[0] = (struct row){ 999999, 50, 0, 1, 'u' };
-    ck_assert_double_gt(term_of_c("logistic", scales[_i]).standard_error, 0.1);
-    ck_assert_double_gt(x[0], 0.5);
-}
-END_TEST
-
-START_TEST(each_bound_holds)
-{
-    p2p_problem *const *sites;
-    p2pi_fitter *fitter;
-    size_t bounds = 0;
-    double optimum, before;
-
-    open_table(_i ? "logistic:lambda=0.1" : "logistic", "standard");
     ck_ok(solve());
-    ck_ok(p2p_objective_value(objective, x, &optimum));
-    for (size_t k = 0; k < DIM; k++)
-        x[k] = k == G ? 0 : 3;
-    sites = p2p_objective_problems(objective, NULL);
-    ck_ok(p2pi_fitter_new(&fitter, sites[0], x, NULL));
-    for (size_t step = 0; step < 2 * STEPS_MAX && !p2pi_fitter_has_converged(fitter); step++) {
-        p2p_conclusion c = { .bound = NAN };
+    ck_assert_ptr_nonnull(warning);
+    ck_assert_ptr_nonnull(strstr(warning, "the fit may not exist"));
+}
+END_TEST
 
-        ck_ok(p2p_objective_value(objective, x, &before));
-        ck_ok(p2pi_pooled_step(fitter, sites, NODES));
-        p2pi_fitter_conclude(fitter, &c);
-        ck_assert(!(c.bound < before - optimum - 1e-15));
-        bounds += c.bound > 1e-13;
-    }
-    ck_assert(p2pi_fitter_has_converged(fitter) && bounds > 0);
-    p2pi_fitter_destroy(&fitter);
+START_TEST(only_a_separation_without_a_penalty_gives_a_warning)
+{
+    static const char *const models[][2] = { { "logistic", "logistic:lambda=1e-12" },
+                                             { "poisson", "poisson:lambda=1e-12" },
+                                             { "softmax:lambda=0", "softmax:lambda=1e-12" } };
+
+    open_table(models[_i][0], "standard");
+    ck_ok(solve());
+    ck_assert_ptr_null(warning);
+    for (struct row *r = rows; r < rows + ROWS; r++)
+        separate(r, LEVEL);
+    open_table(models[_i][0], "standard");
+    ck_ok(solve());
+    ck_assert_ptr_nonnull(warning);
+    open_table(models[_i][1], "standard");
+    ck_ok(solve());
+    ck_assert_ptr_null(warning);
 }
 END_TEST
 
@@ -250,59 +204,6 @@ START_TEST(only_plain_fits_have_a_reference_level)
 }
 END_TEST
 
-START_TEST(a_point_beside_the_solution_has_no_standard_errors)
-{
-    p2p_model *model;
-
-    open_table("logistic", "standard");
-    ck_ok(solve());
-    x[0] += 0.01;
-    ck_ok(make_model(&model));
-    ck_assert_ptr_nonnull(strstr(p2p_model_statistics(model)->note, "converged"));
-    ck_assert(isnan(p2p_model_statistics(model)->terms[1].p_value));
-    p2p_model_destroy(&model);
-}
-END_TEST
-
-/* Returns the number of sums that a site needs for a fit of its own rows. */
-static int
-fit_alone(p2pi_fitter *fitter)
-{
-    double sums[128];
-    int count = 0;
-
-    for (; !p2pi_fitter_has_converged(fitter); count++) {
-        ck_assert_int_lt(count, 2 * STEPS_MAX);
-        ck_assert_uint_le(p2pi_fitter_count(fitter), sizeof sums / sizeof *sums);
-        ck_ok(p2pi_fitter_fill(fitter, sums));
-        ck_ok(p2pi_fitter_use(fitter, sums));
-    }
-    return count;
-}
-
-START_TEST(a_fitter_repeats_its_fit_after_a_restart)
-{
-    static const double zeros[DIM];
-    p2pi_fitter *fitter;
-    double first[DIM];
-    uint32_t checksum;
-    int count;
-
-    open_table("logistic:lambda=0.1", "standard");
-    ck_ok(p2pi_fitter_new(&fitter, p2p_objective_problems(objective, NULL)[0], x, NULL));
-    checksum = p2pi_fitter_checksum(fitter);
-    count = fit_alone(fitter);
-    ck_assert_double_gt(x[0], 0);
-    memcpy(first, x, sizeof x);
-    p2pi_fitter_restart(fitter);
-    ck_assert_mem_eq(x, zeros, sizeof x);
-    ck_assert_uint_eq(p2pi_fitter_checksum(fitter), checksum);
-    ck_assert_int_eq(fit_alone(fitter), count);
-    ck_assert_mem_eq(x, first, sizeof x);
-    p2pi_fitter_destroy(&fitter);
-}
-END_TEST
-
 START_TEST(memory_can_fail_anywhere)
 {
     p2p_status st = P2P_ENOMEM;
@@ -317,7 +218,7 @@ START_TEST(memory_can_fail_anywhere)
         failing_memory_after(-1);
     }
     ck_ok(st);
-    ck_assert(allowed > 3 && p2p_model_statistics(model)->note == NULL);
+    ck_assert(allowed > 3 && p2p_model_statistics(model)->term_count == DIM);
     p2p_model_destroy(&model);
 }
 END_TEST
@@ -331,12 +232,9 @@ main(void)
     tcase_add_checked_fixture(tc, draw_rows, clear);
     tcase_add_test(tc, p_values_are_those_of_r);
     tcase_add_loop_test(tc, hard_columns_keep_eight_digits, 0, 20);
-    tcase_add_loop_test(tc, a_fit_that_does_not_exist_is_explained_early, 0, 2 * DEFECTS);
-    tcase_add_loop_test(tc, an_outlier_is_no_separation, 0, 2);
-    tcase_add_loop_test(tc, each_bound_holds, 0, 2);
+    tcase_add_loop_test(tc, the_solver_warns_of_a_separation, 0, 2 * DEFECTS);
+    tcase_add_loop_test(tc, only_a_separation_without_a_penalty_gives_a_warning, 0, 3);
     tcase_add_test(tc, only_plain_fits_have_a_reference_level);
-    tcase_add_test(tc, a_point_beside_the_solution_has_no_standard_errors);
-    tcase_add_test(tc, a_fitter_repeats_its_fit_after_a_restart);
     tcase_add_test(tc, memory_can_fail_anywhere);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
