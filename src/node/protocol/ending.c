@@ -115,6 +115,17 @@ close_down(p2pi_machine *self)
     p2pi_role_leave(self->given.role);
 }
 
+static void
+check_fit(p2pi_machine *self)
+{
+    p2p_verdict verdict;
+
+    if (isnan(self->run.began) || (self->end.reason != P2P_END_TOLERANCE && self->end.reason != P2P_END_ROUNDS))
+        return;
+    verdict = p2pi_machine_verdict(self);
+    p2pi_tables_check_fit(self->tables, p2pi_recording_point(self), &verdict);
+}
+
 void
 p2pi_ending_report(p2pi_machine *self, p2p_end reason)
 {
@@ -124,6 +135,7 @@ p2pi_ending_report(p2pi_machine *self, p2p_end reason)
     if (reason == P2P_END_STOPPED && self->end.finisher != NULL)
         p2pi_node_log(&self->node, 1, P2PI_FINISHED_WITHOUT, *self->end.finisher);
     p2pi_verdict_finish(self);
+    check_fit(self);
     p2pi_link_state_finish(self->link_state);
     p2pi_recording_save(self);
     if (!isnan(self->run.began))

@@ -286,23 +286,11 @@ log_unsolved_entry(const p2pi_machine *self)
                       (size_t)unsolved - 1);
 }
 
-static void
-check_fit(const p2pi_machine *self)
-{
-    p2p_verdict verdict;
-
-    if (self->engine == NULL || (self->end.reason != P2P_END_TOLERANCE && self->end.reason != P2P_END_ROUNDS))
-        return;
-    verdict = p2pi_machine_verdict(self);
-    p2pi_tables_check_fit(self->tables, p2pi_machine_solution(self), &verdict);
-}
-
 /* The rows of one site may prefer the start to a good model, so only a model that has not moved causes a warning. */
 void
 p2pi_verdict_finish(p2pi_machine *self)
 {
     log_unsolved_entry(self);
-    check_fit(self);
     if (self->rule.start_digest == 0 || self->end.reason != P2P_END_ROUNDS)
         return;
     self->rule.no_better = digest_of(p2pi_engine_iterate(self->engine)) == self->rule.start_digest;
