@@ -77,7 +77,7 @@ def test_the_default_fits_correlated_columns_in_odd_units(problem):
 
 
 @pytest.mark.filterwarnings("error")
-def test_large_counts_do_not_overflow():
+def test_a_perfect_fit_of_large_counts_converges():
     X = np.random.default_rng(1).normal(size=(60, 2))
     fit = p2popt.solve(X, np.exp(14 + X @ [1, -0.5]), "poisson", nodes=3)
     assert_allclose(fit.x, [1, -0.5, 14], rtol=1e-10)

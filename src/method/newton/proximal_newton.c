@@ -223,10 +223,17 @@ predict(proximal_newton *self, p2p_context *m)
 
 /* ---- the end */
 
+/* After a perfect fit, f is 0, but its terms still have the size of x'Hx, and the rounding errors of that size. */
 static int
-is_at_rounding(const proximal_newton *self)
+is_at_rounding(const proximal_newton *self, const p2p_context *m)
 {
-    return self->predicted <= invisible * fabs(self->value);
+    const double *x = m->x.data, *H = self->H.data;
+    double terms = 0;
+
+    for (size_t i = 0; i < self->dim; i++)
+        for (size_t j = 0; j < self->dim; j++)
+            terms += x[i] * H[i * self->dim + j] * x[j];
+    return self->predicted <= invisible * fabs(self->value) + 16 * DBL_EPSILON * fabs(terms);
 }
 
 /* A short step shows convergence only if the damping is small. The damping grows after a failure has changed F. */
@@ -333,7 +340,7 @@ judge_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
         p2p_vec_copy(self->y, p2p_view_of(m->x));
     st = p2p_problem_regulariser(m->problem, p2p_view_of(self->y), &value);
     value += p2p_vec_get(p2p_view_of(self->message), 0);
-    *ratio = self->damping == 0 || is_at_rounding(self) ? 1 : (self->value - value) / self->predicted;
+    *ratio = self->damping == 0 || is_at_rounding(self, m) ? 1 : (self->value - value) / self->predicted;
     if (self->damping > 0 && value > value_limit(self) / (2 * (double)m->setting->nodes))
         *ratio = -1;
     if (*ratio > 0)
@@ -384,7 +391,7 @@ receive(void *instance, p2p_context *m)
         return st;
     self->length = distance(self, self->y.data, m->x.data);
     self->conclusion = (p2p_conclusion){ .bound = NAN, .value = self->value, .nodes = count_marks(self) };
-    if (ratio <= 0 || !is_at_rounding(self))
+    if (ratio <= 0 || !is_at_rounding(self, m))
         return P2P_OK;
     self->conclusion.converged = has_converged(self, before, least, largest);
     return least > 0 ? find_bound(self, m, least) : P2P_OK;
