@@ -11,19 +11,18 @@ print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' bench/peers_ring 
 }
 
 empty=$(kilobytes 3 100 1 0 method dgd)
-while read -r goal nodes topology method compressor state; do
-    peak=$(kilobytes "$nodes" "$dim" 1 0 topology "$topology" method "$method" compressor "$compressor" state "$state")
-    printf 'row\tmemory\t%s\t%s\t%s\tvectors\t%s\n' "$method $compressor, state $state" "$topology of $nodes" \
+while read -r goal nodes topology method compressor; do
+    peak=$(kilobytes "$nodes" "$dim" 1 0 topology "$topology" method "$method" compressor "$compressor")
+    printf 'row\tmemory\t%s\t%s\t%s\tvectors\t%s\n' "$method $compressor" "$topology of $nodes" \
         "$(awk "BEGIN { print ($peak - $empty) * 1024 / (4 * $dim) }")" "$goal"
 done <<EOF
-6 4 ring dgd identity auto
-6 6 complete dgd identity auto
-6 4 ring sgd identity auto
-6 6 complete sgd identity auto
-6 6 complete sgd topk:k=1% auto
-8 4 ring choco topk:k=1% auto
-8 4 ring choco topk:k=1% bf16
-8 6 complete choco sign sum
-8 4 ring cold qinf:bits=4 sum
-8 6 complete cold qinf:bits=4 sum
+6 4 ring dgd identity
+6 6 complete dgd identity
+6 4 ring sgd identity
+6 6 complete sgd identity
+6 6 complete sgd topk:k=1%
+8 4 ring choco topk:k=1%
+8 6 complete choco sign
+8 4 ring cold qinf:bits=4
+8 6 complete cold qinf:bits=4
 EOF

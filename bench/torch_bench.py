@@ -148,8 +148,8 @@ def costs():
     for tensors in [8] if QUICK else [8, 62, 300, 1000]:
         row("step of one node", f"{tensors} tensors", torch_costs.step_time(tensors), "us", 50)
     for method, topology, compressor in MEMORY_CASES:
-        # sgd and diloco compress by layers themselves. `auto` takes sums only for larger models.
-        keys = {"granularity": "layer", "state": "sum"} if method in ("choco", "cold") else {}
+        # sgd and diloco compress by layers themselves.
+        keys = {"granularity": "layer"} if method in ("choco", "cold") else {}
         widths = range(16, 20) if QUICK else torch_costs.WIDTHS
         vectors = torch_costs.peak_vectors(widths, method=method, topology=topology, compressor=compressor, **keys)
         row(

@@ -28,7 +28,7 @@ requirements:
     - libtool
     - make
     - pkg-config
-  host: [cffi, expat, jansson, libmicrohttpd, libsodium, minizip, openblas, python >=3.11, yaml, zeromq, zlib, zstd]
+  host: [cffi, expat, jansson, libmicrohttpd, libsodium, minizip, openblas, python >=3.11, yaml, zeromq, zlib]
   run: [cffi, libopenblas, numpy, python]
 
 tests:

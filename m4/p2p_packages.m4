@@ -9,7 +9,7 @@ AC_ARG_ENABLE([small], [AS_HELP_STRING([--enable-small],
 AC_ARG_ENABLE([tool], [AS_HELP_STRING([--disable-tool], [leave out p2popt and p2popt-lab, which need czmq])])
 AC_ARG_ENABLE([web], [AS_HELP_STRING([--disable-web], [leave out the web page and the metrics server of the tool])])
 AC_ARG_ENABLE([formats], [AS_HELP_STRING([--disable-formats],
-  [leave out JSON, gzip, .npz, GraphML and zstd, and therefore the tool])])
+  [leave out JSON, gzip, .npz and GraphML, and therefore the tool])])
 AC_ARG_WITH([blas], [AS_HELP_STRING([--without-blas], [use plain C instead of OpenBLAS and LAPACK])])
 AC_ARG_WITH([yaml], [AS_HELP_STRING([--without-yaml], [leave out the parser of swarm.yaml, and therefore the tool])])
 
@@ -85,7 +85,6 @@ AS_IF([test "$enable_formats" = yes], [
   AS_IF([test "$p2p_jansson" = no], [P2P_MISSING([jansson >= 2.13], [libjansson-dev], [--disable-formats])])
   P2P_PACKAGE([EXPAT], [expat], [libexpat1-dev], [--disable-formats])
   P2P_PACKAGE([ZLIB], [zlib], [zlib1g-dev], [--disable-formats])
-  P2P_PACKAGE([ZSTD], [libzstd], [libzstd-dev], [--disable-formats])
   P2P_PACKAGE([MINIZIP], [minizip], [libminizip-dev], [--disable-formats])])
 AS_IF([test "$enable_tool" = yes], [P2P_PACKAGE([CZMQ], [libczmq >= 4.2], [libczmq-dev], [--disable-tool])])
 AS_IF([test "$enable_web" = yes],

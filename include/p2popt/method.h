@@ -99,7 +99,7 @@ typedef struct {
     uint32_t draw;      /* minibatch of g; default: round. The point functions may set another, or P2P_ALL_SAMPLES */
     size_t pass;        /* number of finished passes through the stages in this round */
     int root;           /* 1 at the root: node 0 of a star, every node of a complete graph */
-    double step;        /* step size in this round, from option step and its schedule, or set by the program */
+    double step;        /* step size in this round, from option step and its schedule */
     double step_before; /* step size in the previous round */
     double clip;        /* maximum norm of a gradient; 0: no limit */
     double decay;       /* set by start: value of option slowing if that is auto */
@@ -311,8 +311,7 @@ enum {
      */
     P2P_RELAY = 2048,
     /**
-     * The method depends only on the weighted sum of the messages, never on a single one, so it does not call p2p_sent.
-     * P2P_GOSSIP: it uses only Laplacians, in `receive`, and the swarm key `state` applies. P2P_ALL_REDUCE: with
+     * P2P_ALL_REDUCE: the method depends only on the weighted sum of the messages, so it does not call p2p_sent. With
      * P2P_SUMMED, the sent vector is borrowed until `receive`, which calls p2p_receive once.
      */
     P2P_SUM_ONLY = 4096,

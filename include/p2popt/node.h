@@ -10,7 +10,7 @@
  * program. The node then fails with P2P_EUSER. pthread_cancel takes effect between two pieces of work, and the node
  * stays usable.
  *
- * Callbacks and other threads may call p2p_node_set, _keep, _kept, _mean, _admit and _end. Another thread waits until
+ * Callbacks and other threads may call p2p_node_keep, _kept, _mean, _admit and _end. Another thread waits until
  * the current piece of work is done.
  *
  * A function that returns a status returns P2P_EINVAL if a required pointer is NULL.
@@ -50,7 +50,7 @@ typedef struct {
 P2P_API p2p_status p2p_identity_read(p2p_identity *out, const char *path);
 /** A new random key pair. P2P_EIO without a source of randomness. */
 P2P_API p2p_status p2p_identity_new(p2p_identity *out);
-/** Derive the public key, in Z85, that verifies the signed digests of a node. P2P_EINVAL. */
+/** Derive the public key, in Z85, that verifies the signatures of a node. P2P_EINVAL. */
 P2P_API p2p_status p2p_identity_signing_key(const p2p_identity *self, char key[41]);
 /** Append a node with its public keys to a description, as p2p_swarm_add does; identity NULL: it has none. */
 P2P_API p2p_status p2p_swarm_add_identity(p2p_swarm *swarm, const char *endpoint, const p2p_identity *identity);
@@ -451,20 +451,6 @@ P2P_API p2p_status p2p_node_save(p2p_node *self, const char *path);
  *         this function, so call it again later; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_read(p2p_node *self, p2p_vec x, uint32_t *round);
-
-/**
- * Change an option of the method at all nodes, such as "step" to "0.01". The step size and its schedule can change.
- *
- * All nodes apply the change before the same round, after diameter + 1 further rounds with vectors. With `patience`,
- * a late node applies it when it learns of it. Checkpoints and nodes that join get the change, too. If the
- * aggregator tolerates f Byzantine nodes, another node follows only if f + 1 of its neighbours have the change: call
- * the function at all nodes in the same round.
- *
- * @param value at most 39 characters; copied.
- * @return P2P_OK; P2P_EINVAL: invalid option or value, or the run has ended; P2P_ETIMEDOUT: the rounds have not begun,
- *         so call again later; P2P_ENOSPC: about 32 changes are pending; P2P_ENOMEM.
- */
-P2P_API p2p_status p2p_node_set(p2p_node *self, const char *option, const char *value);
 
 /**
  * Store a copy of data of the program, such as the state of its optimiser, in place of the earlier data. The node

@@ -49,7 +49,10 @@ P2P_API p2p_status p2p_swarm_add(p2p_swarm *self, const char *endpoint, const ch
 /** Number of appended nodes. If there are none: the size of the topology, once it is built. */
 P2P_API size_t p2p_swarm_size(const p2p_swarm *self);
 
-/** The key that a node signs with (p2p_identity_signing_key); needed for digest-every. P2P_EINVAL: no node, no key. */
+/**
+ * Set the key that verifies the signatures of a node (p2p_identity_signing_key). A robust swarm with shard own needs
+ * it, unless its graph is complete. P2P_EINVAL: no node, no key.
+ */
 P2P_API p2p_status p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key);
 /** Find the node that has a public key, such as that of the own p2p_identity. P2P_EREFUSED: there is none. */
 P2P_API p2p_status p2p_swarm_rank_of(const p2p_swarm *self, const char *public_key, size_t *rank);

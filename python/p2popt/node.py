@@ -327,10 +327,6 @@ class Node:
         """Traffic, times and absent neighbours."""
         return report_of(self._node, len(self.swarm))
 
-    def set(self, option: str, value: float | str) -> None:
-        """Change an option of the method at all nodes, such as "step". Raises InvalidArgument."""
-        check(lib.p2p_node_set(self._node, option.encode(), str(value).encode()))
-
     def mean(self, values: ArrayLike, *, quiet: bool = False) -> np.ndarray:
         """Wait for the mean of an array over the nodes that call this method for the same gradient.
 

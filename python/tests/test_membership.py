@@ -115,10 +115,8 @@ def test_ctrl_c_ends_a_wait(connected):
         assert nodes[0].result() == "interrupted"
 
 
-@pytest.mark.parametrize(
-    "method, topology, state", [("sgd", "complete", "auto"), ("choco", "ring", "full"), ("choco", "ring", "sum")]
-)
-def test_a_killed_node_returns_with_the_current_model(method, topology, state):
+@pytest.mark.parametrize("method, topology", [("sgd", "complete"), ("choco", "ring")])
+def test_a_killed_node_returns_with_the_current_model(method, topology):
     missed = context.Event()
 
     def node(swarm, seed=0, killed=False):
@@ -142,7 +140,7 @@ def test_a_killed_node_returns_with_the_current_model(method, topology, state):
         optimizer.leave()
         return first, first_accuracy, accuracy(model), flat(model)
 
-    swarm = exact_swarm(4, method=method, topology=topology, compressor="qinf:bits=4", state=state)
+    swarm = exact_swarm(4, method=method, topology=topology, compressor="qinf:bits=4")
     undisturbed = run(node, swarm)[0][2]
     with started(lambda swarm: node(swarm, killed=True), swarm) as nodes:
         assert missed.wait(PATIENCE)

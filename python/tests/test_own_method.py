@@ -194,7 +194,7 @@ def test_a_killed_process_rejoins_and_the_swarm_finds_the_optimum():
             np.testing.assert_allclose([first.result(), second.result(), again.result()], 1, atol=1e-7)
 
 
-def test_a_node_of_floats_follows_a_new_step_size():
+def test_a_node_of_floats_uses_its_step_size():
     async def descend(self, node):
         await self.W.send(self.x - self.step * await node.gradient(self.x))
         self.x = self.W.mix()
@@ -205,12 +205,10 @@ def test_a_node_of_floats_follows_a_new_step_size():
             while node.next():
                 points.append(x[0])
                 g[:] = -1
-                if node.round == 1:
-                    node.set("step", 4)
         return np.diff(points)
 
-    steps = p2popt.simulate(2, method=redefine(descend, with_state, step=1.0), rounds=9).run(train)[0]
-    assert (steps[0], steps[-1]) == (1, 4)
+    steps = p2popt.simulate(2, method=redefine(descend, with_state, step=4.0), rounds=9).run(train)[0]
+    assert (steps[0], steps[-1]) == (4, 4)
 
 
 def test_a_checkpoint_has_the_whole_state():

@@ -32,8 +32,6 @@ check_keys(const p2p_swarm *swarm)
 
     if (v->tolerate > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
         return refuse(swarm, v->tolerate > 0 ? "tolerate" : "aggregator", "an averager trusts all nodes");
-    if (v->digest_every > 0)
-        return refuse(swarm, "digest-every", "an averager trusts all nodes");
     if (v->every > 0 || !isinf(v->patience_seconds))
         return refuse(swarm, v->every > 0 ? "every" : "patience", all);
     if (p2pi_swarm_is_given(swarm, "method") && !is_plain_sgd(&v->method))

@@ -39,7 +39,7 @@ keys_allow_masks(const p2pi_description *v, const p2pi_situation *is)
 static int
 keys_suit_methods(const p2pi_description *v)
 {
-    return v->batch == 0 && v->dtype == P2P_F64 && v->state == 0 && strstr(v->data.s, "scale=range") == NULL &&
+    return v->batch == 0 && v->dtype == P2P_F64 && strstr(v->data.s, "scale=range") == NULL &&
            strstr(v->data.s, "scale=minmax") == NULL;
 }
 

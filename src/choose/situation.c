@@ -200,8 +200,8 @@ static void
 add_keys(p2pi_situation *self, const p2p_swarm *swarm)
 {
     const double batch = (double)strtoull(p2p_swarm_get(swarm, "batch"), NULL, 10);
-    const int whole = !differs(swarm, "granularity", "model") && !differs(swarm, "layer", "") &&
-                      !differs(swarm, "part", "auto") && !differs(swarm, "digest-every", "0");
+    const int whole =
+        !differs(swarm, "granularity", "model") && !differs(swarm, "layer", "") && !differs(swarm, "part", "auto");
     unsigned of_compressor = P2PI_IF_HESSIAN;
 
     if (p2pi_situation_is_given(self, "compressor")) {

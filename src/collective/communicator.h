@@ -24,9 +24,7 @@ typedef struct {
     const p2p_problem *problem; /* for its layers */
     const p2p_filter *filter;   /* NULL: none */
     uint32_t part;              /* number of the part of the vectors */
-    p2pi_storage storage;
-    int patient;        /* a hop may close without late neighbours */
-    size_t whole_bytes; /* of the iterate with all its parts */
+    int patient;                /* a hop may close without late neighbours */
     p2pi_share share;
 
     p2pi_group group;
@@ -37,7 +35,6 @@ typedef struct {
     p2pi_hop hop;
     p2pi_radio *radio;        /* NULL: sums arrive without noise */
     struct p2pi_basis *basis; /* NULL: no collective has one */
-    p2p_collective *compact;  /* the gossip that stores sums or 16 bits (storage.h); NULL: none */
     void **source, **target;  /* scratch for kernels: one operand, result and weight for each member */
     double *weight;
 } p2pi_comm;

@@ -83,17 +83,14 @@ decodes_on_arrival(const p2p_collective *c, size_t dim, const p2pi_transfer *mod
         return 0;
     if (c->route->laplacian != NULL && c->memory != P2P_REFERENCE)
         return 1;
-    return c->shape.dim <= P2PI_SHORT_VECTOR && c->comm->group.nodes <= FEW_NODES && c != c->comm->compact;
+    return c->shape.dim <= P2PI_SHORT_VECTOR && c->comm->group.nodes <= FEW_NODES;
 }
 
-/*
- * A node with references decodes its own message. It keeps no echo if the user asks for a state of 16 bits. The memory
- * of a compact state must not grow with the degree, so it keeps no echo of a neighbour.
- */
+/* A node with references decodes its own message, and those of its neighbours. */
 static int
 keeps_echo(const p2p_collective *c)
 {
-    return c->memory == P2P_REFERENCE && c->shape.dim > P2PI_SHORT_VECTOR && c->comm->storage <= P2PI_STORE_SUM;
+    return c->memory == P2P_REFERENCE && c->shape.dim > P2PI_SHORT_VECTOR;
 }
 
 static p2p_status
@@ -110,7 +107,7 @@ open_transfer(p2p_collective *c, const char *spec, const p2p_collective_config *
     if (!plain && decodes_on_arrival(c, config->dim, &model))
         model.flags |= P2PI_DECODED;
     else if (!plain && keeps_echo(c))
-        model.flags |= c == c->comm->compact ? P2PI_ECHOED : P2PI_ECHOED | P2PI_ALL_ECHOED;
+        model.flags |= P2PI_ECHOED;
     return p2pi_hop_open(&c->comm->hop, &model, c->comm->arena, out);
 }
 
@@ -164,17 +161,6 @@ refuse_second_memory(const p2p_collective *c)
                     "compressor \"%s\" and method \"%s\" would both correct the compression error, which diverges; "
                     "use a compressor without a memory, such as topk",
                     p2p_compressor_spec(compressor), c->comm->method);
-}
-
-p2p_status
-p2pi_encoding_open_compact(p2p_collective *c, const p2p_collective_config *config)
-{
-    const p2pi_transfer model = { .stream = c->stream > 0 ? c->stream - 1 : 0 };
-    p2p_status st;
-
-    c->comm->compact = c;
-    c->comm->group.tracked = 1;
-    return (st = p2pi_encoding_open(c, config, model)) == P2P_OK ? refuse_second_memory(c) : st;
 }
 
 static p2p_status

@@ -6,8 +6,6 @@
 
 /** Open a transfer for each compressor. model has the flags, the stream and the drawer of the route. */
 p2p_status p2pi_encoding_open(p2p_collective *c, const p2p_collective_config *config, p2pi_transfer model);
-/** As p2pi_encoding_open, and make c the compact collective. */
-p2p_status p2pi_encoding_open_compact(p2p_collective *c, const p2p_collective_config *config);
 /** Allocate the compression error, or the references of all members. */
 p2p_status p2pi_encoding_open_memory(p2p_collective *c, const p2p_collective_config *config);
 /** Add the message for x to the hop. x may be p2p_nothing. change: as in p2pi_route. */

@@ -65,18 +65,6 @@ p2pi_gossip_use(p2p_view s, p2pi_gossip_result out)
 }
 
 void
-p2pi_gossip_add_and_use(p2p_vec e, double c, p2p_view s, p2pi_gossip_result out)
-{
-    if (out.y.data == NULL) {
-        p2p_vec_axpy(e, c, s);
-        p2pi_gossip_use(s, out);
-    } else if (s.type == P2P_F32)
-        gossip_add_and_use_f32(e.data, (float)c, s.data, out);
-    else
-        gossip_add_and_use_f64(e.data, c, s.data, out);
-}
-
-void
 p2pi_gossip_sum(size_t count, void *const *dual, p2p_vec sum)
 {
     if (sum.type == P2P_F32)

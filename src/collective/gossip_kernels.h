@@ -19,9 +19,6 @@ typedef struct {
     double a;
 } p2pi_gossip_result;
 
-/** e += c s, and use s in the same pass. */
-void p2pi_gossip_add_and_use(p2p_vec e, double c, p2p_view s, p2pi_gossip_result out);
-
 /** Use a Laplacian that exists as a vector. */
 void p2pi_gossip_use(p2p_view s, p2pi_gossip_result out);
 

@@ -120,30 +120,6 @@ FN(gossip_update)(size_t dim, REAL *e, REAL a, const void *payload)
         e[i] += a * q[i];
 }
 
-STRIP_FUNCTION void
-FN(add_and_use_strip)(REAL *e, REAL c, const REAL *s, const p2pi_gossip_result *out, size_t start, size_t n)
-{
-    const REAL *y = STRIP_AT((const REAL *)out->y.data, start), a = (REAL)out->a;
-    REAL *z = STRIP_AT((REAL *)out->z.data, start);
-
-    e = STRIP_AT(e, start);
-    s = STRIP_AT(s, start);
-    FOR_STRIP(i, n) {
-        e[i] += c * s[i];
-        z[i] = y[i] + a * s[i];
-    }
-}
-
-P2PI_CLONES static void
-FN(gossip_add_and_use)(REAL *e, REAL c, const REAL *s, p2pi_gossip_result out)
-{
-    size_t start = 0;
-
-    for (; start + STRIP <= out.z.dim; start += STRIP)
-        FN(add_and_use_strip)(e, c, s, &out, start, STRIP);
-    FN(add_and_use_strip)(e, c, s, &out, start, out.z.dim % STRIP);
-}
-
 /* v - v is 0 for finite v, and NaN otherwise. Each entry of a strip has its own flag, so the loop vectorises. */
 STRIP_FUNCTION void
 FN(innovation_strip)(const REAL *y, const REAL *e, FN(gossip_loose) * q, REAL *flags, size_t start, size_t n)

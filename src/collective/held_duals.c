@@ -2,7 +2,6 @@
 
 #include "base/assertion.h"
 #include "collective/gossip_kernels.h"
-#include "collective/route.h"
 
 #include <string.h>
 
@@ -29,10 +28,6 @@ p2pi_duals_add_up(p2pi_comm *comm, const p2pi_state *duals)
 {
     const size_t degree = comm->group.degree;
 
-    if (duals->half != 0) {
-        comm->compact->route->edge_changed(comm->compact);
-        return;
-    }
     for (size_t j = 0; j < degree; j++)
         comm->target[j] = p2pi_state_at(duals, j).data;
     p2pi_gossip_sum(degree, comm->target, p2pi_state_at(duals, degree));
@@ -133,18 +128,6 @@ p2pi_hold_offer(const p2pi_comm *comm, const p2pi_state *duals, size_t neighbour
     memcpy(out + bytes, &comm->group.member[neighbour].hold.version, sizeof(uint32_t));
 }
 
-/* Both formats of 16 bits have their sign in the highest bit. */
-static void
-negate(const p2pi_state *duals, p2p_vec d)
-{
-    uint8_t *bytes = d.data;
-
-    if (duals->half == 0)
-        p2p_vec_scale(d, -1);
-    for (size_t i = 1; duals->half != 0 && i < p2pi_bytes_of(d); i += 2)
-        bytes[i] ^= 0x80;
-}
-
 void
 p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, const uint8_t *offer)
 {
@@ -156,6 +139,6 @@ p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, cons
     if (theirs < other->hold.version || (theirs == other->hold.version && comm->group.rank < other->node))
         return;
     memcpy(d.data, offer, p2pi_bytes_of(d));
-    negate(duals, d);
+    p2p_vec_scale(d, -1);
     p2pi_duals_add_up(comm, duals);
 }

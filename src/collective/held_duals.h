@@ -6,7 +6,7 @@
  * therefore exchange their vectors. The newer ones win, in a tie those of the lower rank, and the other end takes the
  * negative. Any choice keeps the method exact.
  *
- * Nothing is held if a node stores only the sum of its dual vectors: with state sum, or with a robust aggregator.
+ * Nothing is held with a robust aggregator, because a node then stores only the sum of its dual vectors.
  */
 #ifndef P2PI_HELD_DUALS_H
 #define P2PI_HELD_DUALS_H

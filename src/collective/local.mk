@@ -20,10 +20,7 @@ libcore_la_SOURCES += \
 	%D%/shared_range.c %D%/shared_range.h \
 	%D%/transfer.c %D%/transfer.h \
 	%D%/gossip/gossip_route.c %D%/gossip/gossip_route.h \
-	%D%/gossip/half_gossip.c %D%/gossip/half_gossip.h \
 	%D%/gossip/patient_gossip.c %D%/gossip/patient_gossip.h \
-	%D%/gossip/storage.c %D%/gossip/storage.h \
-	%D%/gossip/sum_gossip.c %D%/gossip/sum_gossip.h \
 	%D%/reduce/all_reduce.c %D%/reduce/all_reduce.h \
 	%D%/reduce/cut_ring.c %D%/reduce/cut_ring.h \
 	%D%/reduce/masked_route.c %D%/reduce/masked_route.h \

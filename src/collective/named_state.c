@@ -4,14 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *
-p2pi_storage_name(p2pi_storage storage)
-{
-    static const char *const names[] = { "auto", "full", "sum", "f16", "bf16" };
-
-    return names[storage];
-}
-
 p2p_status
 p2pi_state_add(p2pi_states *list, const char *name, p2pi_state_kind kind, p2p_vec v, p2pi_state **out)
 {

@@ -3,21 +3,15 @@
 #define P2PI_NAMED_STATE_H
 
 #include "base/arena.h"
-#include "compress/kernels/reals.h"
 
 #include <p2popt/vector.h>
-
-/** The form of references and dual vectors, in the order of the values of the swarm key `state`. */
-typedef enum { P2PI_STORE_AUTO, P2PI_STORE_FULL, P2PI_STORE_SUM, P2PI_STORE_F16, P2PI_STORE_BF16 } p2pi_storage;
-
-const char *p2pi_storage_name(p2pi_storage storage);
 
 typedef enum {
     P2PI_STATE_OWN,
     P2PI_STATE_COMMON,     /* equal at all nodes */
     P2PI_STATE_REFERENCES, /* the reference of this node, then one for each neighbour */
     P2PI_STATE_CONSTANTS,  /* a constant vector of each neighbour, then that of this node */
-    P2PI_STATE_DUALS,      /* one dual vector for each neighbour, then their sum unless they have 16 bits */
+    P2PI_STATE_DUALS,      /* one dual vector for each neighbour, then their sum */
     P2PI_STATE_DOWNLINKS   /* one long vector: the reference of this node, and at a root that of each worker */
 } p2pi_state_kind;
 
@@ -26,7 +20,6 @@ typedef struct p2pi_state {
     struct p2pi_state *next;
     const char *name;
     p2pi_state_kind kind;
-    p2pi_real half; /* if not 0, each entry of the vectors holds two numbers of this format */
     p2p_vec first;
     size_t stride, count;    /* bytes from one vector to the next; number of vectors */
     struct p2pi_state *told; /* with a filter or patience: the reference of this node, as each neighbour stores it */

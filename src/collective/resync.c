@@ -7,21 +7,12 @@
 
 #include <string.h>
 
-static void
-tell_compact_route(const p2pi_comm *comm)
-{
-    if (comm->compact != NULL)
-        comm->compact->route->edge_changed(comm->compact);
-}
-
 void
 p2pi_resync_drop(p2pi_comm *comm, size_t neighbour)
 {
     P2PI_ASSERT(neighbour < comm->group.degree);
-    if (comm->group.member[neighbour].alive) {
+    if (comm->group.member[neighbour].alive)
         p2pi_hold_begin(comm, neighbour);
-        tell_compact_route(comm);
-    }
     comm->group.member[neighbour].alive = comm->group.member[neighbour].heard = 0;
     comm->group.member[neighbour].next = comm->group.member[neighbour].late = 0;
 }
@@ -40,7 +31,7 @@ p2pi_resync_join(p2pi_comm *comm)
     p2pi_hold_nothing(comm);
     while (s != NULL && s->kind != P2PI_STATE_REFERENCES)
         s = s->next;
-    if (s != NULL && s->half == 0 && s->first.dim == comm->x->first.dim && comm->filter == NULL)
+    if (s != NULL && s->first.dim == comm->x->first.dim && comm->filter == NULL)
         p2p_vec_copy(s->first, p2p_view_of(comm->x->first));
 }
 
@@ -84,19 +75,11 @@ p2pi_resync_export(const p2pi_comm *comm, size_t neighbour, uint8_t *out)
     return size;
 }
 
-static int
-is_finite(const p2pi_state *s, const uint8_t *bytes)
-{
-    if (s->half != 0)
-        return p2pi_reals_first_bad(s->half, bytes, 2 * s->first.dim, P2P_F32) == 2 * s->first.dim;
-    return p2pi_gossip_is_finite(s->first.dim, s->first.type, bytes);
-}
-
 p2p_status
 p2pi_resync_check(const p2pi_comm *comm, const uint8_t *bytes)
 {
     for (const p2pi_state *s = comm->states.first; s != NULL; bytes += shared_bytes(comm, s), s = s->next)
-        if (shared_bytes(comm, s) > 0 && !is_finite(s, bytes))
+        if (shared_bytes(comm, s) > 0 && !p2pi_gossip_is_finite(s->first.dim, s->first.type, bytes))
             return p2p_fail(P2P_EPROTO, "shared state: \"%s\" is not finite", s->name);
     return P2P_OK;
 }
@@ -142,7 +125,6 @@ p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, const uint8_t *bytes)
         if (s->told != NULL)
             p2p_vec_copy(p2pi_state_at(s->told, neighbour), p2p_view_of(s->first));
     }
-    tell_compact_route(comm);
     comm->group.member[neighbour].hold.unknown = 0;
     comm->group.member[neighbour].alive = comm->group.member[neighbour].fresh = 1;
 }

@@ -21,9 +21,6 @@ typedef struct {
     p2p_status (*finish)(p2p_collective *c);
     /** See p2p_laplacian. Only for gossip. */
     p2p_status (*laplacian)(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_gossip_result out);
-    /** Only for comm->compact: c->dual was created; may be NULL. An edge or its dual vector has changed. */
-    p2p_status (*open_duals)(p2p_collective *c);
-    void (*edge_changed)(p2p_collective *c);
 } p2pi_route;
 
 /** A vector that waits for the filter of the node (filtering.h). */
@@ -49,7 +46,6 @@ struct p2p_collective {
     const double *agreed_rate;
     p2pi_state *references; /* of each member; NULL: none */
     p2p_vec stored;         /* the compression error, or the reference of this node; no data: none */
-    p2p_vec dual;           /* comm->compact: the sum of the dual vectors; no data: none */
     p2pi_shared_range range;
     p2pi_filtered filtered;
     void *own;            /* state of the route */

@@ -32,11 +32,10 @@ enum {
     P2PI_DECODED = 4,      /* decode each message when it arrives */
     P2PI_LOCAL = 8,        /* the message is not sent: every node is a root, and computes it itself */
     P2PI_PERSONAL = 16,    /* each neighbour gets its own message, and the message of this node is not sent */
-    P2PI_ECHOED = 32,      /* this node reads its own message from an echo, which costs a byte for each entry */
+    P2PI_ECHOED = 32,      /* encoding or checking a message leaves an echo, which costs a byte for each entry */
     P2PI_RECEIVED = 64,    /* this node never has a message of its own: it is a worker in a broadcast */
     P2PI_RANGED = 128,     /* each message has its own range */
-    P2PI_DATED = 256,      /* a message may be used in another round, so it has the gain and the range of its round */
-    P2PI_ALL_ECHOED = 512  /* with P2PI_ECHOED: the check of a received message leaves an echo too */
+    P2PI_DATED = 256       /* a message may be used in another round, so it has the gain and the range of its round */
 };
 
 typedef struct p2pi_transfer p2pi_transfer;

@@ -5,7 +5,6 @@
 #include "collective/filtering.h"
 #include "collective/gossip/gossip_route.h"
 #include "collective/gossip/patient_gossip.h"
-#include "collective/gossip/storage.h"
 #include "collective/reduce/masked_route.h"
 #include "collective/reduce/root_routes.h"
 #include "collective/reduce/summed_route.h"
@@ -25,21 +24,13 @@ static const struct {
     { P2P_SUMMED, ON(P2P_ALL_REDUCE), "P2P_SUMMED needs P2P_ALL_REDUCE" },
     { P2P_ONE_MODEL, ON(P2P_ALL_REDUCE), "P2P_ONE_MODEL needs P2P_ALL_REDUCE" },
     { P2P_EACH | P2P_REPLY | P2P_RELAY, ON(P2P_BROADCAST), "P2P_EACH, P2P_REPLY and P2P_RELAY need P2P_BROADCAST" },
+    { P2P_SUM_ONLY, ON(P2P_ALL_REDUCE), "P2P_SUM_ONLY needs P2P_ALL_REDUCE" },
     { P2P_SENDERS, ON(P2P_GATHER), "P2P_SENDERS needs P2P_GATHER" },
     { P2P_REPLACES, ON(P2P_GOSSIP) | ON(P2P_GATHER), "P2P_REPLACES needs P2P_GOSSIP or P2P_GATHER" },
     { P2P_BY_RULE, ~ON(P2P_BROADCAST), "P2P_BROADCAST has no vectors to combine by P2P_BY_RULE" },
     { P2P_NUMBER, ~ON(P2P_ALL_REDUCE), "P2P_ALL_REDUCE does not accept P2P_NUMBER" },
     { P2P_WEIGHTED | P2P_OWN_RANGE, ON(P2P_GOSSIP), "P2P_WEIGHTED and P2P_OWN_RANGE need P2P_GOSSIP" },
 };
-
-static int
-may_be_compact(const p2p_collective_config *c)
-{
-    return c->route == P2P_GOSSIP &&
-           (c->flags & ~(unsigned)(P2P_BY_RULE | P2P_BY_LAYERS | P2P_SCALED)) == P2P_SUM_ONLY &&
-           c->memory == P2P_REFERENCE && c->rate == 1 && c->gain == 1 && c->agreed_rate == NULL &&
-           c->start.data == NULL && c->of == NULL && c->basis == NULL && c->dim == 0 && c->tags == 0;
-}
 
 /* These functions return the rule that a configuration breaks, or NULL. */
 static const char *
@@ -55,8 +46,6 @@ wrong_flags(const p2p_collective_config *c, unsigned traits)
     for (size_t i = 0; i < sizeof flag_rules / sizeof *flag_rules; i++)
         if ((c->flags & flag_rules[i].flags) && !(ON(c->route) & flag_rules[i].routes))
             return flag_rules[i].rule;
-    if ((c->flags & P2P_SUM_ONLY) && c->route != P2P_ALL_REDUCE && !may_be_compact(c))
-        return "P2P_SUM_ONLY needs P2P_ALL_REDUCE, or gossip whose references start at 0 and have rate and gain 1";
     if ((c->flags & (P2P_EACH | P2P_REPLACES)) && !references)
         return "P2P_EACH and P2P_REPLACES need P2P_REFERENCE";
     if ((c->flags & (P2P_EACH | P2P_SUMMED | P2P_NUMBER)) && (c->others != NULL || c->basis != NULL))
@@ -103,9 +92,6 @@ wrong_use(const p2pi_part *self, const p2p_collective_config *c)
 
     if (self->caller != P2PI_IN_START)
         return "only start may open collectives";
-    if (self->comm.compact != NULL ||
-        (may_be_compact(c) && (self->collectives != NULL || (self->uses & P2PI_USES_DUALS))))
-        return "gossip with P2P_SUM_ONLY is the only collective of its method, and is opened before the dual vectors";
     if (other_size && c->basis != NULL)
         return "a basis needs vectors of the size of the iterate";
     if (!(c->flags & P2P_BY_RULE) || !self->comm.screening.robust || c->memory == P2P_STORED)
@@ -211,8 +197,6 @@ open_collective(p2pi_part *self, const p2p_collective_config *config, int compre
 
     if (self->comm.patient && config->route == P2P_GOSSIP && config->memory == P2P_REFERENCE)
         route = &p2pi_route_patient_gossip;
-    else if (st == P2P_OK && may_be_compact(config))
-        st = p2pi_storage_route(&self->comm, self->method->traits & P2P_METHOD_EXACT ? 2 : 1, &route);
     if (st != P2P_OK)
         return st;
     if ((c = new_collective(self, route, config, compresses)) == NULL)

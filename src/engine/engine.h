@@ -125,12 +125,6 @@ p2p_status p2pi_engine_close(p2pi_engine *self);
 /** Returns 1 if p2pi_engine_close has just found an invalid vector of the neighbour, and has left it out. */
 int p2pi_engine_refused(const p2pi_engine *self, size_t neighbour);
 
-/**
- * Change an option between two rounds. apply = 0: only check it, at any time. P2P_EINVAL, P2P_EPARSE: invalid value,
- * or the option cannot change during a run. The change is no part of p2pi_engine_memory.
- */
-p2p_status p2pi_engine_set(p2pi_engine *self, const char *option, const char *value, int apply);
-
 /* ---- edges and state */
 
 /** The edge has failed. It is skipped from now on, also in this hop, and its dual vectors are held. */

@@ -27,7 +27,6 @@ typedef struct {
     const char *compressor;          /* spec; NULL or "auto": the swarm names none */
     const char *channel;             /* spec; NULL: none */
     p2p_batch batch;
-    p2pi_storage storage;
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
     const double *weights;        /* of all nodes, for the aggregator of a root; NULL: equal */
     size_t few_owners;            /* round 0: a root refuses an entry that at most this many vectors have */

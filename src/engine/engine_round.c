@@ -64,16 +64,6 @@ settle(p2pi_engine *self)
     return for_parts(self, run_agreed, 0, self->parts.count);
 }
 
-p2p_status
-p2pi_engine_set(p2pi_engine *self, const char *option, const char *value, int apply)
-{
-    p2p_status st = apply ? settle(self) : P2P_OK;
-
-    for (size_t i = 0; i < self->parts.count && st == P2P_OK; i++)
-        st = p2pi_options_set(self->parts.at[i], option, value, apply);
-    return st;
-}
-
 void
 p2pi_engine_round(p2pi_engine *self, uint32_t round)
 {

@@ -125,7 +125,7 @@ p2pi_obstacle_to_patience(const p2pi_part *part)
         return "a robust aggregator needs all neighbours, because an attacker could choose who is late";
     if (part->comm.filter != NULL)
         return "a filter or an attack needs common rounds";
-    return part->comm.storage > P2PI_STORE_FULL ? "each edge needs its own references; use state full" : NULL;
+    return NULL;
 }
 
 static p2p_status
@@ -262,8 +262,6 @@ warn_if_inexact(p2pi_part *part)
         p2pi_text_append(cause.s, sizeof cause.s, "aggregator \"%s\", even without an attack", s->spec);
     else if (part->comm.radio != NULL)
         p2pi_text_append(cause.s, sizeof cause.s, "the noise of a channel");
-    else if (part->comm.storage == P2PI_STORE_F16 || part->comm.storage == P2PI_STORE_BF16)
-        p2pi_text_append(cause.s, sizeof cause.s, "state %s", p2pi_storage_name(part->comm.storage));
     if ((part->method->traits & P2P_METHOD_EXACT) && cause.s[0] != '\0')
         p2pi_text_append(part->warning, sizeof part->warning, "%smethod \"%s\" is not exact with %s",
                          part->warning[0] != '\0' ? "; " : "", part->setting.method, cause.s);
@@ -284,8 +282,7 @@ p2pi_is_exact(const p2pi_part *part)
 {
     const unsigned traits = part->method->traits;
 
-    if (part->comm.screening.robust || part->comm.radio != NULL || part->comm.storage == P2PI_STORE_F16 ||
-        part->comm.storage == P2PI_STORE_BF16)
+    if (part->comm.screening.robust || part->comm.radio != NULL)
         return 0;
     return (traits & (P2P_METHOD_EXACT | P2P_METHOD_SEARCH)) ||
            ((traits & P2P_METHOD_EXACT_IF_LOSSLESS) && is_lossless(part));

@@ -1,6 +1,5 @@
 #include "engine/method_options.h"
 
-#include "base/option_value.h"
 #include "engine/step_schedule.h"
 
 /* ---- step size */
@@ -51,31 +50,6 @@ p2pi_options_round(p2pi_part *self, uint32_t round, int follows)
     m->round = round;
     m->step_before = follows ? m->step : step_at(self->options, before);
     m->step = step_at(self->options, round);
-}
-
-/* The other options decide which state and which collectives a method has. */
-p2p_status
-p2pi_options_set(p2pi_part *self, const char *option, const char *value, int apply)
-{
-    const p2p_entry *entry = &self->method->entry;
-    const p2p_option *o = entry->options != NULL ? p2pi_option_find(entry->options, p2pi_span_of(option)) : NULL;
-    p2p_method_options changed = *self->options;
-    p2p_status st;
-
-    if (o == NULL || o->offset >= offsetof(p2p_method_options, clip))
-        return p2p_fail(
-            P2P_EINVAL,
-            "method \"%s\": option \"%s\" cannot change during a run: only the step size and its schedule can",
-            entry->name, option);
-    if ((st = p2pi_option_set("method", entry->name, o, p2pi_span_of(value), &changed)) != P2P_OK)
-        return st;
-    if ((o->type == P2P_OPT_REAL || o->type == P2P_OPT_STEP) &&
-        p2p_is_auto(*(const double *)((const char *)&changed + o->offset)))
-        return p2p_fail(P2P_EINVAL, "method \"%s\": %s=%s: expected a number during a run", entry->name, option,
-                        value);
-    if (apply)
-        *self->options = changed;
-    return P2P_OK;
 }
 
 /* ---- clipping: the largest entry is limited by the projection on a box */

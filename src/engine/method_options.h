@@ -9,7 +9,5 @@ p2p_status p2pi_options_start(p2pi_part *self);
 /** Begin a round, and set its step size. follows: the part has just finished the round before. */
 void p2pi_options_round(p2pi_part *self, uint32_t round, int follows);
 void p2pi_options_clip(p2pi_part *self);
-/** See p2pi_engine_set. */
-p2p_status p2pi_options_set(p2pi_part *self, const char *option, const char *value, int apply);
 
 #endif

@@ -53,28 +53,13 @@ p2p_alloc_state(p2p_context *m, const char *name, size_t bytes)
 
 /* ---- dual vectors; a p2p_duals is a p2pi_state */
 
-/* The state has only the sum. The route stores the vectors of the edges, if it needs them. */
-static p2p_status
-add_compact_duals(p2p_collective *c, const char *name, p2pi_state **out)
-{
-    p2p_status st;
-
-    if (c->dual.data != NULL)
-        return p2p_fail(P2P_EINVAL, "method \"%s\": P2P_SUM_ONLY allows one set of dual vectors", c->comm->method);
-    if ((st = p2pi_state_array(&c->comm->states, name, P2PI_STATE_OWN, c->shape, 1, out)) != P2P_OK)
-        return st;
-    c->dual = (*out)->first;
-    return c->route->open_duals != NULL ? c->route->open_duals(c) : P2P_OK;
-}
-
 static p2p_status
 add_duals(p2p_context *m, p2p_view shape, const char *name, p2p_duals **out)
 {
     p2pi_comm *comm = &p2pi_part_of(m)->comm;
     p2pi_state *duals = NULL;
-    const p2p_status st = comm->compact != NULL ? add_compact_duals(comm->compact, name, &duals)
-                                                : p2pi_state_array(&comm->states, name, P2PI_STATE_DUALS, shape,
-                                                                   comm->group.degree + 1, &duals);
+    const p2p_status st =
+        p2pi_state_array(&comm->states, name, P2PI_STATE_DUALS, shape, comm->group.degree + 1, &duals);
 
     p2pi_part_of(m)->uses |= P2PI_USES_DUALS;
     comm->group.tracked = 1;
@@ -107,9 +92,9 @@ p2p_duals_sum(const p2p_context *m, const p2p_duals *duals)
 static int
 has_edges(p2pi_part *self)
 {
-    if (self->comm.compact == NULL && !self->comm.screening.gossip)
+    if (!self->comm.screening.gossip)
         return 1;
-    self->mistake = "edges have no dual vectors with P2P_SUM_ONLY or a robust aggregator";
+    self->mistake = "edges have no dual vectors with a robust aggregator";
     return 0;
 }
 
@@ -134,8 +119,7 @@ p2p_duals_add_up(p2p_context *m, p2p_duals *duals)
 void
 p2p_duals_blend(p2p_context *m, p2p_duals *duals, double a, const p2p_duals *others, double b)
 {
-    if (p2pi_part_of(m)->comm.compact != NULL)
-        p2pi_part_of(m)->mistake = "p2p_duals_blend is not available with P2P_SUM_ONLY";
+    (void)m;
     for (size_t j = 0; j < ((const p2pi_state *)duals)->count; j++) {
         const p2p_vec d = p2pi_state_at((const p2pi_state *)duals, j);
 

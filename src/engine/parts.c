@@ -91,16 +91,6 @@ describe_setting(p2pi_part *part, const p2pi_engine_config *config)
     part->context.root = p2pi_group_is_root(&part->comm.group);
 }
 
-/* The memory of short vectors is not worth saving. */
-static p2pi_storage
-storage_of(const p2pi_engine_config *config)
-{
-    enum { LONG = 1000000 };
-
-    return config->storage == P2PI_STORE_AUTO && p2p_problem_dim(config->problem) < LONG ? P2PI_STORE_FULL
-                                                                                         : config->storage;
-}
-
 /*
  * One edge counts as a star, whose root sends a downlink and must not fail. Two programs can ask for two roots instead.
  * Built-in problems keep the star, because their checkpoints have its state.
@@ -141,9 +131,7 @@ new_part(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec 
                               .pool = config->pool,
                               .method = part->method->entry.name,
                               .filter = config->filter,
-                              .storage = storage_of(config),
                               .patient = config->patient,
-                              .whole_bytes = p2p_problem_dim(config->problem) * p2p_dtype_size(x.type),
                               .share = { .entry_bits = config->masked_bits },
                               .part = (uint32_t)self->count };
     *out = self->at[self->count++] = part;
@@ -162,9 +150,6 @@ start_method(p2pi_part *part, unsigned compressor_traits)
     part->caller = P2PI_IN_OTHER;
     if (p2p_is_auto(part->options->slowing))
         part->options->slowing = part->context.decay;
-    if (st == P2P_OK && part->comm.storage > P2PI_STORE_FULL && part->comm.compact == NULL)
-        return p2p_fail(P2P_ENOTSUP, "state %s would have no effect on method \"%s\"; use state auto",
-                        p2pi_storage_name(part->comm.storage), part->setting.method);
     return st == P2P_OK ? p2pi_fits_started(part, compressor_traits) : st;
 }
 

@@ -78,15 +78,14 @@ check_successor(const p2p_node *self, p2p_swarm *next)
 p2p_status
 p2p_node_admit(p2p_node *self, p2p_swarm *swarm)
 {
-    p2p_status st = self != NULL && swarm != NULL ? check_successor(self, swarm) : p2pi_fail_null(__func__);
+    const p2p_status st = self != NULL && swarm != NULL ? check_successor(self, swarm) : p2pi_fail_null(__func__);
 
     if (st != P2P_OK)
         return st;
     P2PI_TURN(self->turns);
     if (self->ended)
         return p2p_fail(P2P_EINVAL, "the run has ended");
-    st = p2pi_machine_admit(self->driver.machine, swarm);
-    return st == P2P_OK && self->driver.link != NULL ? p2pi_drive_admit(self->driver.link, swarm) : st;
+    return self->driver.link != NULL ? p2pi_drive_admit(self->driver.link, swarm) : P2P_OK;
 }
 
 p2p_view
@@ -132,15 +131,6 @@ p2p_node_verdict(const p2p_node *self)
         return (p2p_verdict){ .figure = NAN, .tolerance = NAN, .duality_gap = NAN };
     P2PI_TURN(self->turns);
     return p2pi_machine_verdict(self->driver.machine);
-}
-
-p2p_status
-p2p_node_set(p2p_node *self, const char *option, const char *value)
-{
-    if (self == NULL || option == NULL || value == NULL)
-        return p2pi_fail_null(__func__);
-    P2PI_TURN(self->turns);
-    return p2pi_machine_set(self->driver.machine, option, value);
 }
 
 p2p_status

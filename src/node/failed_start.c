@@ -50,7 +50,6 @@ ignore_trouble(void *user, size_t neighbour, const char *why)
     (void)user, (void)neighbour, (void)why;
 }
 
-/* The keys of this link never change, so it does not call `admitted`. */
 static p2p_status
 open_link(messenger *self, p2p_node_config config)
 {
@@ -85,7 +84,7 @@ p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause)
                                  .session = 1 + randombytes_uniform(UINT32_MAX) } };
 
     if (self.node.near.degree > 0 && p2pi_arena_new(&self.node.arena) == P2P_OK &&
-        (self.outbox = p2pi_outbox_new(&self.node, 0)) != NULL &&
+        (self.outbox = p2pi_outbox_new(&self.node)) != NULL &&
         (self.withdrawals = p2pi_withdrawals_new(&self.node, self.outbox)) != NULL &&
         open_link(&self, *config) == P2P_OK)
         announce(&self, cause);

@@ -17,7 +17,6 @@ libcore_la_SOURCES += \
 	%D%/agreement/means.c %D%/agreement/means.h \
 	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \
 	%D%/agreement/optimality.c %D%/agreement/optimality.h \
-	%D%/agreement/option_changes.c %D%/agreement/option_changes.h \
 	%D%/agreement/roster.c %D%/agreement/roster.h \
 	%D%/agreement/start_values.c %D%/agreement/start_values.h \
 	%D%/agreement/stop_notice.c %D%/agreement/stop_notice.h \
@@ -29,20 +28,16 @@ libcore_la_SOURCES += \
 	%D%/byzantine/ballot.h \
 	%D%/byzantine/bulletin.c %D%/byzantine/bulletin.h \
 	%D%/byzantine/common_inputs.c %D%/byzantine/common_inputs.h \
-	%D%/byzantine/double_sessions.c %D%/byzantine/double_sessions.h \
 	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \
 	%D%/byzantine/phase_king.c %D%/byzantine/phase_king.h \
 	%D%/byzantine/proposals.c %D%/byzantine/proposals.h \
 	%D%/byzantine/shortage.c %D%/byzantine/shortage.h \
-	%D%/byzantine/signed_digests.c %D%/byzantine/signed_digests.h \
 	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
-	%D%/byzantine/transcript.c %D%/byzantine/transcript.h \
 	%D%/byzantine/witnesses.c %D%/byzantine/witnesses.h \
 	%D%/core/inbox.c %D%/core/inbox.h \
 	%D%/core/node_state.c %D%/core/node_state.h \
 	%D%/core/outbox.c %D%/core/outbox.h \
 	%D%/core/quorum.c %D%/core/quorum.h \
-	%D%/core/zstd_payload.h \
 	%D%/membership/absences.c %D%/membership/absences.h \
 	%D%/membership/broken_edges.c %D%/membership/broken_edges.h \
 	%D%/membership/deadline.c %D%/membership/deadline.h \
@@ -99,9 +94,3 @@ libcore_la_SOURCES += \
 	%D%/tables/studying.c \
 	%D%/tables/tables.c %D%/tables/tables.h %D%/tables/tables_state.h \
 	%D%/tables/weights.c
-
-if WITH_FORMATS
-libcore_la_SOURCES += %D%/core/zstd_payload.c
-else
-libcore_la_SOURCES += %D%/core/zstd_left_out.c
-endif

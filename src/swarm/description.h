@@ -11,8 +11,8 @@
 typedef struct {
     p2p_spec topology, mixing, method, compressor, aggregator, channel, problem, shard;
     p2p_text name, granularity, layer, data, rows, previous, patience;
-    int64_t part, threads, batch, shuffle, search, dtype, state, seed, rounds, security, zstd, report_every,
-        digest_every, min_nodes, tolerate, allows_own_entries;
+    int64_t part, threads, batch, shuffle, search, dtype, seed, rounds, security, report_every, min_nodes, tolerate,
+        allows_own_entries;
     double every, tolerance, round_timeout, round_timeout_most, connect_timeout, return_timeout;
     double patience_seconds;  /* INFINITY: never; NaN: auto */
     int compresses_by_itself; /* the options of the method already select this compressor */

@@ -43,8 +43,8 @@ obstacle(const p2p_swarm *swarm, size_t least_sites)
         return "the vectors are compressed";
     if (may_lack_sites(swarm))
         return "the run may begin without some sites";
-    if ((v->channel.traits & P2P_SPEC_NOISY) || v->digest_every > 0)
-        return "a channel and signed digests need the vector of each site";
+    if (v->channel.traits & P2P_SPEC_NOISY)
+        return "a channel needs the vector of each site";
     return p2pi_method_row(&v->method)->traits & P2P_METHOD_SUMS ? NULL
                                                                  : "the method needs more than sums over all sites";
 }

@@ -39,8 +39,6 @@ typedef struct {
     void (*changed)(void *user, size_t neighbour, p2pi_link_event event);
     /** A log line about a refused stranger. */
     void (*noticed)(void *user, const char *line);
-    /** The accepted keys have changed. `changed` was called before for each affected neighbour. */
-    void (*admitted)(void *user);
     /** The proxy or the relay on the way to a neighbour has begun to fail. The link tries again. */
     void (*hindered)(void *user, size_t neighbour, const char *why);
     int is_encrypted; /* the simulator charges the bytes of CURVE */

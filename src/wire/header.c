@@ -13,7 +13,6 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_AGREE] = "agree",
     [P2PI_AGREED] = "agreed",
     [P2PI_DATA] = "data",
-    [P2PI_SIGNED_DIGESTS] = "signed-digests",
     [P2PI_DROPPED] = "dropped",
     [P2PI_OFFER] = "offer",
     [P2PI_STATE] = "state",
@@ -25,7 +24,6 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_HEALTH] = "health",
     [P2PI_MODEL_REQUEST] = "model-request",
     [P2PI_MODEL] = "model",
-    [P2PI_SET] = "set",
     [P2PI_MEAN] = "mean",
     [P2PI_CHECK] = "check",
     [P2PI_PROPOSE] = "propose",
@@ -110,9 +108,8 @@ p2pi_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
         return p2p_fail(P2P_EPROTO, "message of kind %u: expected 1 to %d", (unsigned)kind, P2PI_KIND_END - 1);
     if (type > P2P_F64)
         return p2p_fail(P2P_EPROTO, "%s: element type %u: expected 0 or 1", p2pi_kind_name(kind), (unsigned)type);
-    if (out->flags & ~(unsigned)(P2PI_FLAG_STOP | (kind == P2PI_DATA ? P2PI_FLAG_ZSTD : 0)))
-        return p2p_fail(P2P_EPROTO, "%s: flags %#x: expected 0 or 1%s", p2pi_kind_name(kind), out->flags,
-                        kind == P2PI_DATA ? ", 2 or 3" : "");
+    if (out->flags & ~(unsigned)P2PI_FLAG_STOP)
+        return p2p_fail(P2P_EPROTO, "%s: flags %#x: expected 0 or 1", p2pi_kind_name(kind), out->flags);
     if (payload != (uint32_t)(len - P2PI_HEADER_BYTES))
         return p2p_fail(P2P_EPROTO, "%s: payload of %llu bytes in a message of %zu: expected %zu",
                         p2pi_kind_name(kind), (unsigned long long)payload, len, len - P2PI_HEADER_BYTES);

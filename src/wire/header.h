@@ -21,42 +21,37 @@
 enum { P2PI_HEADER_BYTES = 64, P2PI_PROTOCOL = 2 };
 
 typedef enum {
-    P2PI_HELLO = 1,      /* the settings of the sender (hello.h) */
-    P2PI_WELCOME,        /* accepts a hello, and has the numbers that the swarm has agreed on */
-    P2PI_REFUSE,         /* refuses a hello, with the reason */
-    P2PI_AGREE,          /* up the tree: maxima over the subtree of the sender */
-    P2PI_AGREED,         /* down the tree: maxima over the swarm */
-    P2PI_DATA,           /* one vector of a stage */
-    P2PI_SIGNED_DIGESTS, /* signed digests of broadcast vectors (signed_digest.h) */
-    P2PI_DROPPED,        /* the sender has dropped the edge, with the reason */
-    P2PI_OFFER,          /* proposes to restore the edge in the round of the header */
-    P2PI_STATE,          /* references and common state. sequence: number of the next vector */
-    P2PI_LINK_STATE,     /* flooded: an edge of the swarm has failed or was restored */
-    P2PI_HEARTBEAT,      /* the sender is running. sequence: as for STATE */
-    P2PI_SKIP,           /* flooded: rounds that all nodes skip */
-    P2PI_BYE,            /* last message of the sender, with the reason of its end */
-    P2PI_ENQUIRY,        /* request for the health of the receiver, from any member */
-    P2PI_HEALTH,         /* its reply, as text */
-    P2PI_MODEL_REQUEST,  /* request for the model of the receiver (node/agreement/model_transfer.h) */
-    P2PI_MODEL,          /* its reply */
-    P2PI_SET,            /* changed options (node/agreement/option_changes.h) */
-    P2PI_MEAN,           /* contributions to means over the swarm (node/agreement/means.h) */
-    P2PI_CHECK,          /* a wave of an optimality check (node/agreement/optimality.h) */
-    P2PI_PROPOSE,        /* numbers to agree on, with a robust aggregator (node/byzantine/proposals.h) */
-    P2PI_MODEL_SYNC, /* digest of the model of a root, and the model if it differs (node/byzantine/model_sync.h) */
-    P2PI_COLUMNS,    /* names, levels and sums of the columns (node/tables/column_statistics.h) */
-    P2PI_MISSING,    /* flooded: unconfirmed notice that a node was missing (node/membership/missing.h) */
-    P2PI_STOP,       /* flooded: a node was asked to stop the swarm (node/agreement/stop_notice.h) */
-    P2PI_ROSTER,     /* the nodes that begin the run (node/agreement/roster.h) */
-    P2PI_SUM,        /* a share or a result of a sum over all nodes (node/agreement/sums.h) */
-    P2PI_WITHDRAWAL, /* flooded: a node does not start, with the cause (node/membership/withdrawals.h) */
+    P2PI_HELLO = 1,     /* the settings of the sender (hello.h) */
+    P2PI_WELCOME,       /* accepts a hello, and has the numbers that the swarm has agreed on */
+    P2PI_REFUSE,        /* refuses a hello, with the reason */
+    P2PI_AGREE,         /* up the tree: maxima over the subtree of the sender */
+    P2PI_AGREED,        /* down the tree: maxima over the swarm */
+    P2PI_DATA,          /* one vector of a stage */
+    P2PI_DROPPED,       /* the sender has dropped the edge, with the reason */
+    P2PI_OFFER,         /* proposes to restore the edge in the round of the header */
+    P2PI_STATE,         /* references and common state. sequence: number of the next vector */
+    P2PI_LINK_STATE,    /* flooded: an edge of the swarm has failed or was restored */
+    P2PI_HEARTBEAT,     /* the sender is running. sequence: as for STATE */
+    P2PI_SKIP,          /* flooded: rounds that all nodes skip */
+    P2PI_BYE,           /* last message of the sender, with the reason of its end */
+    P2PI_ENQUIRY,       /* request for the health of the receiver, from any member */
+    P2PI_HEALTH,        /* its reply, as text */
+    P2PI_MODEL_REQUEST, /* request for the model of the receiver (node/agreement/model_transfer.h) */
+    P2PI_MODEL,         /* its reply */
+    P2PI_MEAN,          /* contributions to means over the swarm (node/agreement/means.h) */
+    P2PI_CHECK,         /* a wave of an optimality check (node/agreement/optimality.h) */
+    P2PI_PROPOSE,       /* numbers to agree on, with a robust aggregator (node/byzantine/proposals.h) */
+    P2PI_MODEL_SYNC,    /* digest of the model of a root, and the model if it differs (node/byzantine/model_sync.h) */
+    P2PI_COLUMNS,       /* names, levels and sums of the columns (node/tables/column_statistics.h) */
+    P2PI_MISSING,       /* flooded: unconfirmed notice that a node was missing (node/membership/missing.h) */
+    P2PI_STOP,          /* flooded: a node was asked to stop the swarm (node/agreement/stop_notice.h) */
+    P2PI_ROSTER,        /* the nodes that begin the run (node/agreement/roster.h) */
+    P2PI_SUM,           /* a share or a result of a sum over all nodes (node/agreement/sums.h) */
+    P2PI_WITHDRAWAL,    /* flooded: a node does not start, with the cause (node/membership/withdrawals.h) */
     P2PI_KIND_END
 } p2pi_kind;
 
-enum {
-    P2PI_FLAG_STOP = 1, /* ENQUIRY: a request to stop */
-    P2PI_FLAG_ZSTD = 2  /* DATA: the payload is packed by zstd */
-};
+enum { P2PI_FLAG_STOP = 1 }; /* ENQUIRY: a request to stop */
 
 /** No stop round. */
 #define P2PI_NEVER UINT32_MAX

@@ -7,4 +7,4 @@ libcore_la_SOURCES += \
 	%D%/leb128.h \
 	%D%/sum_message.c %D%/sum_message.h \
 	%D%/short_header.c %D%/short_header.h \
-	%D%/signed_digest.c %D%/signed_digest.h
+	%D%/signing_keys.c %D%/signing_keys.h

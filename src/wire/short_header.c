@@ -2,8 +2,8 @@
 
 #include "wire/leb128.h"
 
-enum { SHORT = 0x80, CONTROL = 0x40, AT_HASH = 1 };
-enum { HOP, DOUBLINGS, NUMBER, FLAGS, END_COUNT, STOP, OPTIONAL };
+enum { SHORT = 0x80, CONTROL = 0x40, RESERVED = 0x20, AT_HASH = 1 };
+enum { HOP, DOUBLINGS, NUMBER, END_COUNT, STOP, OPTIONAL };
 enum { ROUNDS_APART = 64 };
 
 /* Every run has these kinds, or they recur in its rounds. Their receiver accepts them only from a known session. */
@@ -11,7 +11,7 @@ static int
 is_frequent_control(p2pi_kind kind)
 {
     return kind == P2PI_AGREE || kind == P2PI_AGREED || kind == P2PI_BYE || kind == P2PI_HEARTBEAT ||
-           kind == P2PI_CHECK || kind == P2PI_MEAN || kind == P2PI_MODEL_SYNC || kind == P2PI_SIGNED_DIGESTS;
+           kind == P2PI_CHECK || kind == P2PI_MEAN || kind == P2PI_MODEL_SYNC;
 }
 
 static uint16_t
@@ -19,8 +19,7 @@ hash_of(const p2pi_header *h)
 {
     const uint64_t words[] = { h->sequence, (uint64_t)h->session << 32 | h->round,
                                (uint64_t)h->sender << 32 | h->payload, (uint64_t)h->end_count << 32 | h->stop,
-                               (uint64_t)h->kind << 40 | (uint64_t)h->flags << 32 | (uint64_t)h->number << 16 |
-                                   h->doublings * 256u | h->hop };
+                               (uint64_t)h->kind << 40 | (uint64_t)h->number << 16 | h->doublings * 256u | h->hop };
     uint64_t hash = 0;
 
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
@@ -42,7 +41,7 @@ p2pi_short_header_fits(const p2pi_header *h, uint32_t previous)
 size_t
 p2pi_short_header_write(const p2pi_header *h, uint8_t bytes[P2PI_SHORT_HEADER_MAX])
 {
-    const uint32_t optional[OPTIONAL] = { h->hop, h->doublings, h->number, h->flags, h->end_count, h->stop + 1 };
+    const uint32_t optional[OPTIONAL] = { h->hop, h->doublings, h->number, h->end_count, h->stop + 1 };
     p2pi_writer w = p2pi_writer_of(bytes, P2PI_SHORT_HEADER_MAX);
 
     p2pi_write_uint(&w, h->kind == P2PI_DATA ? SHORT : SHORT | CONTROL, 1);
@@ -91,11 +90,10 @@ p2pi_short_header_read(p2pi_header *out, const uint8_t *bytes, size_t len)
     out->hop = (uint8_t)read_optional(&r, first, HOP, UINT8_MAX);
     out->doublings = (uint8_t)read_optional(&r, first, DOUBLINGS, UINT8_MAX);
     out->number = (uint16_t)read_optional(&r, first, NUMBER, UINT16_MAX);
-    out->flags = read_optional(&r, first, FLAGS, first & CONTROL ? 0 : P2PI_FLAG_STOP | P2PI_FLAG_ZSTD);
     out->end_count = read_optional(&r, first, END_COUNT, UINT32_MAX);
     out->stop = read_optional(&r, first, STOP, UINT32_MAX) - 1;
     out->payload = p2pi_reader_left(&r);
-    if (r.failed || out->payload > P2PI_SHORT_PAYLOAD_MAX)
+    if (r.failed || (first & RESERVED) || out->payload > P2PI_SHORT_PAYLOAD_MAX)
         return p2p_fail(P2P_EPROTO, "message of %zu bytes with an invalid short header", len);
     return P2P_OK;
 }

@@ -5,7 +5,7 @@
  *     2 bytes    hash of all fields, the session and the length
  *     2 bytes    sequence number and round, each modulo 256
  *     LEB128     the sender
- *     LEB128     optional: hop, doublings, number, flags and end count unless they are 0, and the stop round if there is one
+ *     LEB128     optional: hop, doublings, number and end count unless they are 0, and the stop round if there is one
  *
  * The receiver takes the numbers that are nearest to those of the last vector, as in RFC 5795 (ROHC). The hash reveals
  * a wrong guess. Lost, repeated and reordered messages therefore have the same effects as with full headers.
@@ -18,7 +18,7 @@
 
 #include "wire/header.h"
 
-enum { P2PI_SHORT_HEADER_USUAL = 6, P2PI_SHORT_HEADER_MAX = 42 };
+enum { P2PI_SHORT_HEADER_USUAL = 6, P2PI_SHORT_HEADER_MAX = 41 };
 enum { P2PI_SHORT_PAYLOAD_MAX = 4096 }; /* a longer message gains little, and is sent without a copy */
 
 /** Returns 1 if a message can have a short header. previous: for DATA, the round of the vector before it. */

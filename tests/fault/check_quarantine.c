@@ -3,11 +3,9 @@
  * optimum of their own; what it makes its neighbours hold stays within the bound of p2popt-node(1).
  */
 #include "processes.h"
-#include "wire/signed_digest.h"
 
 #include <arpa/inet.h>
 #include <signal.h>
-#include <sodium.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -106,101 +104,6 @@ START_TEST(silent_strangers_delay_no_node)
 }
 END_TEST
 
-/* Node 3 sends different vectors to even and odd neighbours, and signs both. The proof reaches all nodes. */
-static const struct {
-    const char *topology;
-    int knows_it[N]; /* as a neighbour */
-} places[] = {
-    { "topology=complete", { 1, 1, 1, 0, 1, 1, 1, 1 } },
-    { "topology=hypercube:dim=3", { 0, 1, 1, 0, 0, 0, 0, 1 } },
-};
-
-/* The log of a node has two messages of node 0 with valid signatures, which differ only in their digests. */
-static void
-expect_proof(size_t rank)
-{
-    uint8_t secret[P2PI_SIGNING_SECRET], key[P2PI_SIGNING_PUBLIC], bytes[P2PI_SIGNED_DIGEST_TEXT],
-        text[2][P2PI_SIGNED_DIGEST_TEXT];
-    unsigned long long len = 0;
-
-    ck_ok(p2pi_signing_keys(&c.identity[0], secret, key));
-    for (int part = 0; part < 2; part++) {
-        const char *hex;
-        char start[80];
-        size_t count;
-
-        snprintf(start, sizeof start, "node %zu: proof against node 0, part %d of 2: ", rank, part + 1);
-        ck_log(&c.seen, start);
-        hex = strstr(c.seen.log, start) + strlen(start);
-        ck_assert_int_eq(sodium_hex2bin(bytes, sizeof bytes, hex, strcspn(hex, "\n"), NULL, &count, NULL), 0);
-        ck_assert_int_eq(crypto_sign_open(text[part], &len, bytes, count, key), 0);
-    }
-    ck_assert_mem_eq(text[0], text[1], len - P2PI_DIGEST);
-    ck_assert_mem_ne(text[0], text[1], len);
-}
-
-/* The run has only two intervals. On the ring, the two digests meet opposite the attacker. */
-START_TEST(all_have_the_proof_within_two_intervals)
-{
-    const oddity attacker = { .byzantine = "equivocate@0" };
-
-    crowd_prepare(
-        &c, _i < 2 ? N : N - 1, "tcp", 1,
-        KEYS("rounds=16", "digest-every=8", "connect-timeout=30", _i < 2 ? places[_i].topology : "topology=ring"));
-    for (size_t i = 0; i < c.n; i++)
-        crowd_start(&c, i, i == 0 ? &attacker : NULL);
-    for (size_t i = 1; i < c.n; i++)
-        while (!c.over[i])
-            crowd_listen(&c);
-    crowd_signal(&c, 0, SIGKILL);
-    for (size_t i = 1; i < c.n; i++)
-        expect_proof(i);
-    crowd_finish(&c);
-}
-END_TEST
-
-#define TWIN_KEYS                                                                                                    \
-    "topology=ring", "method=robust-gossip", "aggregator=median", "rounds=24", "digest-every=12", "round-timeout=60"
-
-/* This process of node 0 cannot reach one neighbour, and begins without it. */
-static pid_t
-start_twin(size_t hidden)
-{
-    char endpoint[sizeof *c.endpoint];
-
-    strcpy(endpoint, c.endpoint[hidden]);
-    strcpy(c.endpoint[hidden], "tcp://127.0.0.1:1");
-    crowd_start(&c, 0, &(oddity){ .keys = KEYS(TWIN_KEYS, "connect-timeout=5") });
-    strcpy(c.endpoint[hidden], endpoint);
-    return c.pid[0];
-}
-
-/* Nodes 1 and 3 of a ring are connected to different processes with the key of node 0. The run has two intervals. */
-START_TEST(two_processes_with_one_key_leave_a_proof)
-{
-    pid_t first;
-
-    crowd_prepare(&c, 5, "tcp", 1, KEYS(TWIN_KEYS));
-    c.n = 4; /* the fifth port is for the second process */
-    crowd_start(&c, 1, NULL);
-    crowd_start(&c, 2, NULL);
-    first = start_twin(3);
-    memcpy(c.endpoint[0], c.endpoint[4], sizeof *c.endpoint);
-    c.listener[0] = c.listener[4];
-    crowd_start(&c, 3, NULL);
-    start_twin(1);
-    while (!c.over[1] || !c.over[2] || !c.over[3])
-        crowd_listen(&c);
-    crowd_signal(&c, 0, SIGKILL);
-    c.pid[0] = first;
-    crowd_signal(&c, 0, SIGKILL);
-    ck_log(&c.seen, "node 1: node 0 is quarantined: it equivocated: its key runs two sessions");
-    ck_log(&c.seen, "node 3: node 0 is quarantined: it equivocated: its key runs two sessions");
-    ck_log(&c.seen, "node 2: proof against node 0, part 2 of 2");
-    crowd_finish(&c);
-}
-END_TEST
-
 static void
 run_five(const oddity *member)
 {
@@ -208,7 +111,7 @@ run_five(const oddity *member)
 
     crowd_prepare(&c, 5, "tcp", 1,
                   KEYS("topology=complete", "method=robust-gossip", "aggregator=trimmed-mean:f=1", "rounds=24",
-                       "digest-every=4", "round-timeout=3"));
+                       "round-timeout=3"));
     if (member->how == SPOIL_RECORD)
         memcpy(keys, c.identity, sizeof keys);
     memcpy(c.identity, keys, sizeof keys);
@@ -221,22 +124,22 @@ run_five(const oddity *member)
     crowd_finish(&c);
 }
 
-/* The attack in the first run gives the honest nodes other vectors, and so other signed digests of the same rounds. */
+/* The attack in the first run gives the honest nodes other vectors, so the tape differs from the second run. */
 START_TEST(a_member_gains_nothing_from_recordings)
 {
     spoiler_insert_tape();
     run_five(&(oddity){ .how = SPOIL_RECORD, .byzantine = "zero@3" });
     run_five(&(oddity){ .how = SPOIL_PLAYBACK, .from = 15 });
-    ck_log(&c.seen, "node 3 reports a digest of another session");
     ck_log(&c.seen, "node 3 is absent from round 1");
-    ck_with_log(&c.seen, count_lines("proof against") == 0, "%s", "an honest node is accused");
+    ck_with_log(&c.seen, count_lines("is quarantined") == count_lines("node 3 is quarantined"), "%s",
+                "an honest node is accused");
 }
 END_TEST
 
 /* Node 1 restarts, so the relay has a hello of an earlier session. If that counted, node 1 would restart twice. */
 START_TEST(a_relay_gains_nothing_from_recordings)
 {
-    crowd_prepare(&c, 4, "tcp", 1, KEYS("rounds=4000000000", "round-timeout=1", "digest-every=4"));
+    crowd_prepare(&c, 4, "tcp", 1, KEYS("rounds=4000000000", "round-timeout=1"));
     crowd_relay(&c);
     for (size_t i = 0; i < 4; i++)
         c.pause[i] = 0.001;
@@ -252,7 +155,7 @@ START_TEST(a_relay_gains_nothing_from_recordings)
     crowd_until_whole(&c, 150);
     crowd_signal(&c, 0, SIGTERM);
     crowd_until_over(&c);
-    ck_with_log(&c.seen, count_lines("started again") + count_lines("bad message") + count_lines("proof") == 0, "%s",
+    ck_with_log(&c.seen, count_lines("started again") + count_lines("bad message") == 0, "%s",
                 "a recorded message has reached a node");
     for (size_t i = 0; i < 4; i++)
         ck_assert_double_le(distance_of(&c.seen, i, 4, NULL), 1e-4);
@@ -260,39 +163,10 @@ START_TEST(a_relay_gains_nothing_from_recordings)
 }
 END_TEST
 
-START_TEST(a_node_that_equivocates_is_exposed)
-{
-    const oddity attacker = { .byzantine = "equivocate:offset=20@3" };
-    char line[N][96];
-
-    crowd_prepare(&c, N, "tcp", 1,
-                  KEYS("rounds=4000000000", "round-timeout=5", "digest-every=4", places[_i].topology));
-    for (size_t i = 0; i < N; i++) {
-        c.pause[i] = 0.001;
-        snprintf(line[i], sizeof line[i], "node %zu: node 3 is %s: it equivocated", i,
-                 places[_i].knows_it[i] ? "quarantined" : "Byzantine");
-    }
-    for (size_t i = 0; i < N; i++)
-        crowd_start(&c, i, i == ATTACKER ? &attacker : NULL);
-    for (size_t i = 0; i < N; i++)
-        if (i != ATTACKER)
-            crowd_until_log(&c, line[i]);
-    crowd_until_round(&c, 0, c.round[0] + 250);
-    crowd_signal(&c, ATTACKER, SIGKILL);
-    crowd_signal(&c, 0, SIGTERM);
-    crowd_until_over(&c);
-    expect_honest_end();
-    for (size_t i = 0; i < N; i++)
-        ck_with_log(&c.seen, count_lines(line[i]) == (i != ATTACKER), "\"%s\" is in the log %zu times", line[i],
-                    count_lines(line[i]));
-    crowd_finish(&c);
-}
-END_TEST
-
 /* Faults of links are not attacks, so no node is accused. */
 START_TEST(honest_nodes_are_not_exposed)
 {
-    crowd_prepare(&c, N, "tcp", 1, KEYS("rounds=4000000000", "round-timeout=0.5", "digest-every=4"));
+    crowd_prepare(&c, N, "tcp", 1, KEYS("rounds=4000000000", "round-timeout=0.5"));
     crowd_relay(&c);
     for (size_t i = 0; i < N; i++)
         c.pause[i] = 0.001;
@@ -306,8 +180,7 @@ START_TEST(honest_nodes_are_not_exposed)
     crowd_until_whole(&c, 100);
     crowd_signal(&c, 0, SIGTERM);
     crowd_until_over(&c);
-    ck_with_log(&c.seen, count_lines("quarantined") + count_lines("Byzantine") + count_lines("bad message") == 0,
-                "%s", "somebody is accused");
+    ck_with_log(&c.seen, count_lines("quarantined") + count_lines("bad message") == 0, "%s", "somebody is accused");
     crowd_finish(&c);
 }
 END_TEST
@@ -316,20 +189,17 @@ int
 main(void)
 {
     Suite *suite = suite_create("attackers at the wire");
-    TCase *bytes = tcase_create("bytes"), *digests = tcase_create("digests");
+    TCase *bytes = tcase_create("bytes"), *honest = tcase_create("honest");
 
     tcase_set_timeout(bytes, 300);
     tcase_add_loop_test(bytes, an_encrypted_swarm_quarantines_an_attacker, SPOIL_HEADER, SPOILS);
     tcase_add_test(bytes, an_open_swarm_quarantines_an_attacker);
     tcase_add_test(bytes, silent_strangers_delay_no_node);
     suite_add_tcase(suite, bytes);
-    tcase_set_timeout(digests, 300);
-    tcase_add_loop_test(digests, a_node_that_equivocates_is_exposed, 0, 2);
-    tcase_add_loop_test(digests, all_have_the_proof_within_two_intervals, 0, 3);
-    tcase_add_test(digests, two_processes_with_one_key_leave_a_proof);
-    tcase_add_test(digests, a_member_gains_nothing_from_recordings);
-    tcase_add_test(digests, a_relay_gains_nothing_from_recordings);
-    tcase_add_test(digests, honest_nodes_are_not_exposed);
-    suite_add_tcase(suite, digests);
+    tcase_set_timeout(honest, 300);
+    tcase_add_test(honest, a_member_gains_nothing_from_recordings);
+    tcase_add_test(honest, a_relay_gains_nothing_from_recordings);
+    tcase_add_test(honest, honest_nodes_are_not_exposed);
+    suite_add_tcase(suite, honest);
     return run_suites(1, &suite);
 }

@@ -1,7 +1,6 @@
 #include "spoiler.h"
 
 #include "wire/header.h"
-#include "wire/signed_digest.h"
 
 #include <poll.h>
 #include <stdlib.h>
@@ -145,17 +144,6 @@ record(size_t neighbour, const p2pi_packet *packet)
     memcpy(tape->at[tape->count++].bytes, packet->bytes, packet->len);
 }
 
-static int
-forwards_digests(const struct recording *r, const p2pi_header *h)
-{
-    p2pi_signed_digest records[P2PI_SIGNED_DIGESTS_MAX];
-    size_t count;
-
-    return h->kind == P2PI_SIGNED_DIGESTS &&
-           p2pi_signed_digests_read(r->bytes + P2PI_HEADER_BYTES, h->payload, SIZE_MAX, records, &count) == P2P_OK &&
-           records->rank != h->sender;
-}
-
 /* The tape is longer than the queue of the link, so the sender waits for space. The receiver may have ended. */
 static void
 send_blocking(spoiler *self, size_t neighbour, p2pi_packet *packet)
@@ -166,24 +154,16 @@ send_blocking(spoiler *self, size_t neighbour, p2pi_packet *packet)
 
 /* The tape runs backwards, so the messages of this session come before the hello of the earlier one. */
 static void
-play_back(spoiler *self, size_t neighbour, const p2pi_header *now)
+play_back(spoiler *self, size_t neighbour)
 {
     for (size_t k = tape->count; k-- > 0;) {
         struct recording *r = &tape->at[k];
         p2pi_packet *packet;
-        p2pi_header h;
 
-        p2pi_header_read(&h, r->bytes, r->len);
-        if (r->neighbour != neighbour ||
-            (now->round != self->from && !(h.round == now->round && forwards_digests(r, &h))))
+        if (r->neighbour != neighbour)
             continue;
         packet = copy(&self->base, &(p2pi_packet){ r->bytes, r->len });
-        h.session = now->round == self->from ? h.session : now->session;
-        p2pi_header_write(&h, packet->bytes);
-        if (now->round == self->from)
-            send_blocking(self, neighbour, packet);
-        else
-            self->inner->vt->send(self->inner, neighbour, packet);
+        send_blocking(self, neighbour, packet);
         release_packet(&self->base, packet);
     }
 }
@@ -200,8 +180,8 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
         return self->inner->vt->send(self->inner, neighbour, packet);
     if (self->first == NULL)
         self->first = copy(link, packet);
-    if (self->how == SPOIL_PLAYBACK)
-        play_back(self, neighbour, &h);
+    if (self->how == SPOIL_PLAYBACK && h.round == self->from)
+        play_back(self, neighbour);
     if (h.round < self->from || self->how >= SPOIL_RECORD)
         return self->inner->vt->send(self->inner, neighbour, packet);
     return send_spoilt(self, neighbour, packet, &h);

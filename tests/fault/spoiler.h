@@ -15,7 +15,7 @@ typedef enum {
     SPOIL_FLOOD,     /* as many copies as the link takes */
     SPOILS,
     SPOIL_RECORD,  /* all messages are put on the tape */
-    SPOIL_PLAYBACK /* old signed digests of other nodes are forwarded as new; then the whole tape is sent as it is */
+    SPOIL_PLAYBACK /* the whole tape is sent again in one round */
 } spoil;
 
 /** Make an empty tape, which the processes that start later share. */

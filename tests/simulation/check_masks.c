@@ -687,7 +687,6 @@ START_TEST(each_obstacle_to_masks_is_named)
         { 4, "topology", "ring", "not complete" },
         { 4, "compressor", "topk", "compressed" },
         { 4, "min-nodes", "3", "without some sites" },
-        { 4, "digest-every", "5", "signed digests" },
         { 4, "method", "newton-bag", "more than sums" },
     };
 

@@ -1,6 +1,5 @@
 #include "invariants.h"
 
-#include "collective/gossip/sum_gossip.h"
 #include "engine/engine_state.h"
 #include "node/protocol/components.h"
 
@@ -96,94 +95,6 @@ is_sum_of_edges(const p2pi_node_state *node, const p2pi_state *s)
     return 1;
 }
 
-/* ---- state=sum */
-
-/* Returns NULL unless the site stores sums. */
-static const p2p_collective *
-summed(const p2pi_machine *m)
-{
-    const p2p_collective *c = p2pi_first_part(m->engine)->comm.compact;
-
-    return c != NULL && c->route == &p2pi_route_sum_gossip ? c : NULL;
-}
-
-static const p2pi_gossip_sums *
-sums_of(const p2pi_machine *m)
-{
-    return summed(m)->own;
-}
-
-/* The neighbour, if both ends claim the edge in the same epoch. Otherwise NULL. */
-static const p2pi_machine *
-partner(const world *w, const p2pi_machine *m, size_t i)
-{
-    const p2pi_machine *other = p2pi_sim_run_machine(w->run, m->node.near.peers[i]);
-    const edge_end a = { m, i }, b = { other, other != NULL ? p2pi_neighbour_of(&other->node, m->node.rank) : 0 };
-
-    if (!listens(other) || !claims(a, b) || !claims(b, a))
-        return NULL;
-    return sums_of(m)->epoch->number == sums_of(other)->epoch->number ? other : NULL;
-}
-
-/* Returns 0 if s differs from sum_j w_ij (e_i - e_j), with the references that the neighbours hold themselves. */
-static int
-sum_may_be_right(const world *w, const p2pi_machine *m)
-{
-    const p2p_collective *c = summed(m);
-    double negative[DIM] = { 0 };
-
-    for (size_t i = 0; i < m->node.near.degree; i++) {
-        const p2pi_machine *other = partner(w, m, i);
-
-        if (sums_of(m)->epoch->missing[i])
-            continue;
-        if (other == NULL)
-            return 1;
-        for (size_t k = 0; k < DIM; k++)
-            negative[k] += c->comm->group.weight[i] *
-                           (((double *)summed(other)->stored.data)[k] - ((double *)c->stored.data)[k]);
-    }
-    return are_opposite(DIM, sums_of(m)->s.data, negative);
-}
-
-/* Add the duals of the other sites of a component. Returns 0 if they are not all in the same hop and epoch. */
-static int
-add_duals(const world *w, const p2pi_machine *m, unsigned *visited, double *sum)
-{
-    *visited |= 1u << m->node.rank;
-    for (size_t i = 0; i < m->node.near.degree; i++) {
-        const p2pi_machine *other = partner(w, m, i);
-
-        if (other == NULL && p2pi_takes_part(&m->node, i))
-            return 0;
-        if (other == NULL || (*visited >> other->node.rank & 1))
-            continue;
-        p2p_vec_axpy((p2p_vec){ sum, DIM, P2P_F64 }, 1, p2p_view_of(summed(other)->dual));
-        if (!add_duals(w, other, visited, sum))
-            return 0;
-    }
-    return 1;
-}
-
-static p2p_status
-check_sums(const world *w, const p2pi_machine *m)
-{
-    const double *dual = summed(m)->dual.data;
-    double others[DIM] = { 0 };
-
-    for (size_t site = 0; site < SITES; site++) {
-        const p2pi_machine *any = p2pi_sim_run_machine(w->run, site);
-
-        if (listens(any) && !sum_may_be_right(w, any))
-            return p2p_fail(P2P_EPROTO, "round %u: the sum of site %zu has different references than its neighbours",
-                            any->node.round, site);
-    }
-    if (dual != NULL && add_duals(w, m, &(unsigned){ 0 }, others) && !are_opposite(DIM, dual, others))
-        return p2p_fail(P2P_EPROTO, "round %u: the duals of the component of site %u do not add up to 0",
-                        m->node.round, m->node.rank);
-    return P2P_OK;
-}
-
 /* ---- all invariants */
 
 /* A robust aggregator does not conserve the sum of the duals. */
@@ -222,7 +133,7 @@ invariants_check(world *w, size_t site)
                         p2pi_machine_look(m).message);
     if (!listens(m) || (m->run.waits_since != m->node.now && m->node.graph.changed_at != m->node.now))
         return P2P_OK;
-    return summed(m) != NULL ? check_sums(w, m) : check_state(w, m);
+    return check_state(w, m);
 }
 
 int

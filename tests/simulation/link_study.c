@@ -43,7 +43,6 @@ static const struct {
     { .method = "cold" },
     { .method = "acold" },
     { .method = "dyna-cold" },
-    { "cold", NULL, "state", "sum" },
     { "cold", NULL, "patience", "auto" },
     { "acold", NULL, "patience", "auto" },
     { "dyna-cold", NULL, "patience", "auto" },
@@ -86,15 +85,6 @@ draw_method(study *self, const char *given)
         self->recipe.topology = families[family].topology;
     self->key = families[family].key;
     self->value = families[family].value;
-}
-
-/* Sums need a known step size. */
-static hiding
-hiding_of(const study *self)
-{
-    const int has_sums = self->key != NULL && strcmp(self->key, "state") == 0;
-
-    return has_sums ? HIDES_NOTHING : world_hiding(self->recipe.seed, self->recipe.method);
 }
 
 /* Without mu, the tolerance applies to the relative residual. This one implies the same f - f*. */
@@ -338,7 +328,7 @@ link_study(uint64_t seed, int verbose)
                         .recipe = { seed, .compressor = "auto", .on_log = verbose ? world_print_log : NULL,
                                     .speedup = SPEEDUP } };
         draw_method(&self, given);
-        self.recipe.hides = hiding_of(&self);
+        self.recipe.hides = world_hiding(self.recipe.seed, self.recipe.method);
         if ((st = find_setting(&self)) != P2P_OK && verbose)
             printf("# %s does not run here: %s\n", self.recipe.method, p2p_last_error());
     } while (given == NULL && (st == P2P_ENOTSUP || st == P2P_EINVAL));

@@ -104,13 +104,6 @@ draw_data(world *self)
     }
 }
 
-static int
-has_sums(const recipe *r)
-{
-    return r->attack == NULL && r->keys == NULL && r->hides != HIDES_L_AND_MU &&
-           (strcmp(r->method, "cold") == 0 || strcmp(r->method, "choco") == 0);
-}
-
 static p2p_status
 describe(world *self)
 {
@@ -121,7 +114,6 @@ describe(world *self)
         { "compressor", r->compressor },
         { "topology", r->topology },
         { "seed", seed },
-        { "state", r->seed % 2 == 1 && has_sums(r) ? "sum" : "auto" },
         { "rounds", "1000000" },
         { "search", r->seed % 4 == 0 ? "yes" : "no" }, /* it costs more time than the rounds */
         { "round-timeout", timeout },

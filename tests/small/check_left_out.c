@@ -47,7 +47,6 @@ START_TEST(a_node_fails_before_its_first_round)
 {
     ck_left_out(RUN("compressor", "sym-rank"), "--with-blas");
     ck_left_out(RUN("problem", "rvfl", "data", "table.csv"), "--with-blas");
-    ck_left_out(RUN("zstd", "yes"), "--enable-formats");
 }
 END_TEST
 

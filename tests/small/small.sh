@@ -23,7 +23,7 @@ names_all_missing() {
     ! configures && said out "libopenblas-dev, or configure with --without-blas" "liblapacke-dev, or configure with --without-blas" \
         "libyaml-dev, or configure with --without-yaml" "libczmq-dev, or configure with --disable-tool" \
         "libmicrohttpd-dev, or configure with --disable-web" || return 1
-    for package in libjansson-dev libexpat1-dev zlib1g-dev libzstd-dev libminizip-dev; do
+    for package in libjansson-dev libexpat1-dev zlib1g-dev libminizip-dev; do
         said out "$package, or configure with --disable-formats" || return 1
     done
 }
@@ -41,7 +41,7 @@ unless "$in_tree" "a value other than yes and no is refused" refuses "--with-bla
 includes_no_other_package() {
     ar t "$BUILDDIR/.libs/libcore.a" | sed 's|\(.*\)\.o$|/\1.Plo|' >linked &&
         find "$BUILDDIR/src" -name '*.Plo' | grep -Ff linked | xargs cat >headers && said headers /zmq.h &&
-        ! grep -E '/(cblas|lapacke|jansson|yaml|expat|zlib|zstd|unzip|zip|czmq|microhttpd)\.h' headers
+        ! grep -E '/(cblas|lapacke|jansson|yaml|expat|zlib|unzip|zip|czmq|microhttpd)\.h' headers
 }
 check "the sources include no header of another package" includes_no_other_package
 
@@ -139,6 +139,4 @@ has_one_optimum() {
     mixed 5 "$accelerated round-timeout=100" && full 5 sim $accelerated >full.out && agree mixed.out full.out 5
 }
 unless "$no_full" "they reach the optimum although their automatic parameters differ by rounding" has_one_optimum
-refuses_zstd() { mixed 2 "problem=quadratic" zstd=yes && said node.0 zstd && said node.1 zstd; }
-unless "$no_full" "they refuse each other if the full node packs its messages" refuses_zstd
 plan

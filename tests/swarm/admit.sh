@@ -5,7 +5,7 @@
 set -- --topology ring --method cold --compressor qinf:bits=4 --problem logistic:lambda=1e-2,weights=samples \
     --data sample:heart
 "$P2POPT" init --nodes 4 --output s "$@" --rounds 4000000000 --report-every 0 --return-timeout 600 --round-timeout 2 \
-    --digest-every 20 >hints || exit 99
+    >hints || exit 99
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >whole.yaml
 
 # node RANK CERTIFICATE [OPTION]...: start it; $pid is its process.
@@ -114,7 +114,7 @@ replaced() {
 }
 check "a node with a new key is let in" replaced
 nobody_accused() { ! grep -e quarantined -e "bad message" [0-3].err; }
-check "digests accuse nobody while keys change" nobody_accused
+check "nobody is accused while keys change" nobody_accused
 
 # numbers FILE: of a vector, one a line.
 numbers() { od -An -v -tf8 -w8 -j128 "$1"; }

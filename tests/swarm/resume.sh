@@ -104,7 +104,6 @@ for attack in sign-flip alie equivocate; do
         "--transport sim --topology complete --method choco --aggregator median --byzantine $attack@3"
 done
 check "floats resume" variant f32 "--transport sim --dtype f32"
-check "packed messages resume" variant zstd "--transport sim --zstd yes"
 check "processes resume" variant tcp "--transport tcp"
 check "threads resume" variant inproc "--transport inproc"
 

@@ -107,10 +107,8 @@ make_swarm_keys(fit *f)
 static p2p_status
 make_swarm(fit *f)
 {
-    p2p_status st = make_swarm_keys(f);
+    const p2p_status st = make_swarm_keys(f);
 
-    if (st == P2P_OK && f->part.rank < 0) /* nodes of one process have no keys to sign with */
-        st = p2p_swarm_set(f->swarm, "digest-every", "0");
     return st == P2P_OK ? swarm_part_fill(f->swarm, (size_t)f->nodes) : st;
 }
 

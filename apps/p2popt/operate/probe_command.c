@@ -140,20 +140,10 @@ set_up(const probing *self)
 {
     char method[64], rounds[32];
     const char *const keys[][2] = {
-        { "method", method },
-        { "rounds", rounds },
-        { "compressor", "identity" },
-        { "granularity", "model" },
-        { "part", "0" },
-        { "aggregator", "mean" },
-        { "channel", "none" },
-        { "dtype", "f64" },
-        { "tolerance", "0" },
-        { "batch", "0" },
-        { "report-every", "1" },
-        { "zstd", "no" },
-        { "digest-every", "0" },
-        { "round-timeout-most", "1h" },
+        { "method", method },       { "rounds", rounds },    { "compressor", "identity" },
+        { "granularity", "model" }, { "part", "0" },         { "aggregator", "mean" },
+        { "channel", "none" },      { "dtype", "f64" },      { "tolerance", "0" },
+        { "batch", "0" },           { "report-every", "1" }, { "round-timeout-most", "1h" },
         { "round-timeout", "1h" },
     };
     p2p_status st = P2P_OK;

@@ -240,7 +240,7 @@ p2pi_squared_distance(const p2pi_comm *comm, size_t neighbour)
     const p2p_vec v = p2pi_comm_scratch(comm, comm->shape);
     const size_t own = comm->group.degree;
 
-    if (!comm->group.member[neighbour].alive || comm->compact != NULL)
+    if (!comm->group.member[neighbour].alive)
         return NAN;
     for (const p2pi_state *h = comm->states.first; h != NULL; h = h->next)
         if (h->kind == P2PI_STATE_REFERENCES && h->first.dim == v.dim)

@@ -134,7 +134,7 @@ start(choco *self, p2p_context *m, unsigned flags)
 static p2p_status
 choco_start(void *self, p2p_context *m)
 {
-    return start(self, m, P2P_SUM_ONLY);
+    return start(self, m, 0);
 }
 
 static p2p_status

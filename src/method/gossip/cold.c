@@ -186,10 +186,9 @@ cold_start(void *instance, p2p_context *m)
         (st = p2pi_measured_step_start(&self->step, m, &self->common, step_factor(self, m->setting, c.loss), 2)) !=
             P2P_OK)
         return st;
-    if (p2pi_step_is_measured(&self->step))
-        return start(self, m, c.flags);
-    m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    return start(self, m, c.flags | P2P_SUM_ONLY);
+    if (!p2pi_step_is_measured(&self->step))
+        m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    return start(self, m, c.flags);
 }
 
 static p2p_status

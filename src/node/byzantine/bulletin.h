@@ -13,7 +13,7 @@
 #define P2PI_BULLETIN_H
 
 #include "node/core/outbox.h"
-#include "wire/signed_digest.h"
+#include "wire/signing_keys.h"
 
 typedef struct p2pi_bulletin p2pi_bulletin;
 

@@ -1,6 +1,5 @@
 #include "node/core/inbox.h"
 
-#include "node/core/zstd_payload.h"
 #include "wire/short_header.h"
 
 #include <string.h>
@@ -19,8 +18,7 @@ typedef struct {
 
 struct p2pi_inbox {
     const p2pi_node_state *node;
-    p2pi_zstd_payload *zstd;
-    size_t capacity, longest;
+    size_t capacity;
     uint8_t hop;
     size_t expected, wanted; /* messages of each neighbour in this hop; neighbours that have not sent them all */
     size_t late, answered;   /* wanted neighbours that are late; neighbours that have sent all */
@@ -36,14 +34,12 @@ p2pi_inbox_new(const p2pi_node_state *node)
 void
 p2pi_inbox_free(p2pi_inbox *self)
 {
-    if (self == NULL)
-        return;
-    p2pi_inbox_clear(self);
-    p2pi_zstd_payload_destroy(&self->zstd);
+    if (self != NULL)
+        p2pi_inbox_clear(self);
 }
 
 p2p_status
-p2pi_inbox_reserve(p2pi_inbox *self, size_t messages, size_t longest)
+p2pi_inbox_reserve(p2pi_inbox *self, size_t messages)
 {
     const size_t capacity = 2 * messages;
     p2pi_queued *items = p2pi_arena_array(self->node->arena, self->node->near.degree * capacity, sizeof *items);
@@ -52,7 +48,6 @@ p2pi_inbox_reserve(p2pi_inbox *self, size_t messages, size_t longest)
         return P2P_ENOMEM;
     p2pi_inbox_clear(self);
     self->capacity = capacity;
-    self->longest = longest;
     for (size_t i = 0; i < self->node->near.degree; i++)
         self->of[i].items = items + i * capacity;
     return P2P_OK;
@@ -127,26 +122,6 @@ p2pi_inbox_heartbeat(const p2pi_inbox *self, const p2pi_node_message *message)
     return message->header.sequence > self->of[message->from].sequence ? gap(self, message->from) : P2PI_NO_CHANGE;
 }
 
-static p2pi_change
-unpack(p2pi_inbox *self, p2pi_node_message *message)
-{
-    const size_t packed = message->header.payload,
-                 len = p2pi_zstd_payload_length(message->payload, packed, self->longest);
-    p2pi_packet *plain;
-    p2p_status st;
-
-    if (len == 0)
-        return p2pi_because(P2PI_INVALID, "packed data of %zu bytes without a valid length", packed);
-    if ((plain = self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + len)) == NULL)
-        return p2pi_because(P2PI_INVALID, "no memory for a message of %zu bytes", len);
-    st = p2pi_zstd_payload_unpack(&self->zstd, message->payload, packed, plain->bytes + P2PI_HEADER_BYTES, len);
-    p2pi_packet_release(self->node, &message->packet);
-    message->packet = plain;
-    message->payload = plain->bytes + P2PI_HEADER_BYTES;
-    message->header.payload = len;
-    return st == P2P_OK ? P2PI_ACCEPTED : P2PI_INVALID;
-}
-
 /* Neighbours may begin their rounds before this node, but not before it has sized its queues. */
 p2pi_change
 p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
@@ -173,7 +148,7 @@ p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
         return p2pi_because(P2PI_INVALID, "data of round %u, which is over", h->round);
     if (q->count == self->capacity)
         return p2pi_because(P2PI_INVALID, "data far ahead of its turn");
-    return h->flags & P2PI_FLAG_ZSTD ? unpack(self, message) : P2PI_ACCEPTED;
+    return P2PI_ACCEPTED;
 }
 
 void

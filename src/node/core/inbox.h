@@ -17,8 +17,8 @@ typedef struct p2pi_inbox p2pi_inbox;
 
 p2pi_inbox *p2pi_inbox_new(const p2pi_node_state *node);
 void p2pi_inbox_free(p2pi_inbox *self);
-/** Empty the queues, and size them for this number of messages in a hop, of at most `longest` bytes. P2P_ENOMEM. */
-p2p_status p2pi_inbox_reserve(p2pi_inbox *self, size_t messages, size_t longest);
+/** Empty the queues, and size them for this number of messages in a hop. P2P_ENOMEM. */
+p2p_status p2pi_inbox_reserve(p2pi_inbox *self, size_t messages);
 /** Return all packets to the link. */
 void p2pi_inbox_clear(p2pi_inbox *self);
 

@@ -1,6 +1,5 @@
 #include "node/core/outbox.h"
 
-#include "node/core/zstd_payload.h"
 #include "transport/traffic.h"
 #include "wire/bundle.h"
 #include "wire/short_header.h"
@@ -24,11 +23,9 @@ struct p2pi_outbox {
     const p2pi_node_state *node;
     p2pi_output totals;
     uint32_t end_count, stop;
-    int packs;
     int full_headers; /* short headers and bundles are switched off */
     int holds;
-    uint32_t previous; /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
-    p2pi_zstd_payload *zstd;
+    uint32_t previous;    /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
     p2pi_record_fn *note; /* NULL: there is no record */
     void *record;
     packet_slot *buffers;
@@ -44,18 +41,16 @@ struct p2pi_outbox {
 };
 
 p2pi_outbox *
-p2pi_outbox_new(const p2pi_node_state *node, int packs)
+p2pi_outbox_new(const p2pi_node_state *node)
 {
-    return P2PI_COMPONENT(p2pi_outbox, node, .stop = P2PI_NEVER, .previous = P2PI_NEVER, .packs = packs);
+    return P2PI_COMPONENT(p2pi_outbox, node, .stop = P2PI_NEVER, .previous = P2PI_NEVER);
 }
 
 void
 p2pi_outbox_free(p2pi_outbox *self)
 {
-    if (self == NULL)
-        return;
-    p2pi_outbox_clear(self);
-    p2pi_zstd_payload_destroy(&self->zstd);
+    if (self != NULL)
+        p2pi_outbox_clear(self);
 }
 
 void
@@ -398,19 +393,15 @@ static p2pi_packet *
 common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packet **made)
 {
     packet_slot *r = buffer_of(self, message);
-    const uint8_t *packed = NULL;
-    const size_t len = self->packs ? p2pi_zstd_payload_pack(&self->zstd, message.bytes, message.len, &packed) : 0;
 
-    h.payload = len > 0 ? len : message.len;
-    if (len > 0) {
-        h.flags |= P2PI_FLAG_ZSTD;
-        self->totals.saved += message.len - len;
-    } else if (r != NULL && !is_short(self, &h, self->previous)) {
+    h.payload = message.len;
+    if (r != NULL && !is_short(self, &h, self->previous)) {
         p2pi_header_write(&h, r->packet->bytes);
         r->used = 1;
         return r->packet;
     }
-    return *made = vector_packet(self, &h, len > 0 ? packed : message.bytes, self->previous);
+    *made = vector_packet(self, &h, message.bytes, self->previous);
+    return *made;
 }
 
 typedef enum { COMMON, INDIVIDUAL, EMPTY, LATE } receivers;
@@ -472,23 +463,23 @@ send_to(p2pi_outbox *self, receivers group, const p2pi_task *task, p2pi_header h
 
 /* Empty messages are sent, too, because every edge needs the round number and the votes. */
 p2p_status
-p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task, p2pi_header *header)
+p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task)
 {
+    p2pi_header header = p2pi_outbox_header(self, P2PI_DATA, self->node->round, task->message.len);
     p2p_status st = P2P_OK;
 
     if (is_silenced(self, P2PI_DATA))
         return p2p_fail(P2P_ENOTSUP, "node %u: a masked run sends no vectors", self->node->rank);
-    *header = p2pi_outbox_header(self, P2PI_DATA, self->node->round, task->message.len);
-    header->hop = (uint8_t)task->hop;
-    header->doublings = (uint8_t)task->message.doublings;
-    header->number = (uint16_t)task->number;
+    header.hop = (uint8_t)task->hop;
+    header.doublings = (uint8_t)task->message.doublings;
+    header.number = (uint16_t)task->number;
     self->totals.sequence++;
     for (receivers group = COMMON;
          st == P2P_OK && group <= (task->each != NULL || task->late != NULL ? EMPTY : COMMON); group++)
-        st = send_to(self, group, task, *header);
+        st = send_to(self, group, task, header);
     for (size_t i = 0; task->late != NULL && i < self->node->near.degree; i++)
         self->of[i].withheld += task->late[i];
-    self->previous = header->round;
+    self->previous = header.round;
     return st;
 }
 

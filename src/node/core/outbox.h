@@ -7,8 +7,7 @@
 
 typedef struct p2pi_outbox p2pi_outbox;
 
-/** packs: compress vectors by zstd if that makes them shorter. */
-p2pi_outbox *p2pi_outbox_new(const p2pi_node_state *node, int packs);
+p2pi_outbox *p2pi_outbox_new(const p2pi_node_state *node);
 void p2pi_outbox_free(p2pi_outbox *self);
 
 /**
@@ -56,8 +55,8 @@ p2pi_place_fn p2pi_outbox_buffer;
 /** Return these buffers and the unsent bundles to the link. */
 void p2pi_outbox_clear(p2pi_outbox *self);
 
-/** Send the vector of a P2PI_TASK_SEND to all neighbours that take part and are not late. *header is set to its header. P2P_ENOMEM. */
-p2p_status p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task, p2pi_header *header);
+/** Send the vector of a P2PI_TASK_SEND to all neighbours that take part and are not late. P2P_ENOMEM. */
+p2p_status p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task);
 /** Returns each neighbour once to which a vector could not be sent, then P2PI_NOBODY. */
 size_t p2pi_outbox_unreachable(p2pi_outbox *self);
 /** Use up a sequence number for a state that was sent to all neighbours, so that they notice its loss. */
@@ -66,7 +65,6 @@ void p2pi_outbox_count_state(p2pi_outbox *self);
 typedef struct {
     uint64_t sequence; /* of the next vector */
     uint64_t bytes;    /* in the TCP streams */
-    uint64_t saved;    /* bytes that packing has saved */
 } p2pi_output;
 
 p2pi_output p2pi_outbox_totals(const p2pi_outbox *self);

@@ -6,7 +6,6 @@
 #include "compress/layered_spec.h"
 #include "engine/chunks.h"
 #include "engine/engine_config.h"
-#include "node/core/zstd_payload.h"
 #include "problem/problems.h"
 #include "problem/set_summary.h"
 #include "swarm/granularity.h"
@@ -173,8 +172,6 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
         return st;
     if (!v->search && (st = p2pi_hello_add(hello, "search", "no")) != P2P_OK)
         return st;
-    if (v->state != 0 && (st = p2pi_hello_add(hello, "state", "%s", p2p_swarm_get(node->swarm, "state"))) != P2P_OK)
-        return st;
     if ((v->channel.traits & P2P_SPEC_NOISY) && (st = p2pi_hello_add(hello, "channel", "%s", v->channel.s)) != P2P_OK)
         return st;
     return v->part != P2P_AUTO_INT ? p2pi_hello_add(hello, "part", "%lld", (long long)v->part) : P2P_OK;
@@ -226,13 +223,7 @@ add_changeable(p2pi_hello *hello, const p2pi_description *v, const char *rounds,
         return st;
     if (v->every > 0 && (st = p2pi_hello_add(hello, "every", "%.9g s", v->every)) != P2P_OK)
         return st;
-    if (v->zstd &&
-        ((st = p2pi_zstd_payload_require()) != P2P_OK || (st = p2pi_hello_add(hello, "zstd", "yes")) != P2P_OK))
-        return st;
     if (v->min_nodes > 0 && (st = p2pi_hello_add(hello, "min-nodes", "%lld", (long long)v->min_nodes)) != P2P_OK)
-        return st;
-    if (v->digest_every > 0 &&
-        (st = p2pi_hello_add(hello, "digest-every", "%lld", (long long)v->digest_every)) != P2P_OK)
         return st;
     return p2pi_hello_add(hello, "tolerance", "%s", isnan(v->tolerance) ? "auto" : tolerance);
 }

@@ -221,12 +221,6 @@ noticed(void *user, const char *line)
     p2pi_health_record_refusal(((p2pi_machine *)user)->health_record, P2PI_SENDER_UNKNOWN, line);
 }
 
-static void
-admitted(void *user)
-{
-    p2pi_signed_digests_renew(((p2pi_machine *)user)->signed_digests);
-}
-
 /* All edges fail with their relay, and one line says so. */
 static void
 hindered(void *user, size_t i, const char *why)
@@ -244,5 +238,5 @@ hindered(void *user, size_t i, const char *why)
 p2pi_link_client
 p2pi_machine_client(p2pi_machine *self)
 {
-    return (p2pi_link_client){ self, arrived, changed, noticed, admitted, hindered, p2pi_is_encrypted(&self->node) };
+    return (p2pi_link_client){ self, arrived, changed, noticed, hindered, p2pi_is_encrypted(&self->node) };
 }

@@ -55,12 +55,6 @@ flips_labels(const p2pi_machine *self)
     return self->given.attack != NULL && p2pi_attack_tactic(self->given.attack) == P2PI_TACTIC_DATA;
 }
 
-static int
-attacks_messages(const p2pi_machine *self)
-{
-    return self->given.attack != NULL && !flips_labels(self);
-}
-
 /* A node that attacks vectors does not pack them, so that its link can change their bytes. */
 static p2p_status
 make_tables(p2pi_machine *self, const p2p_node_config *config)
@@ -72,7 +66,7 @@ make_tables(p2pi_machine *self, const p2p_node_config *config)
                                       .dim = &node->dim };
     p2p_status st;
 
-    if ((self->outbox = p2pi_outbox_new(node, node->values->zstd && !attacks_messages(self))) == NULL)
+    if ((self->outbox = p2pi_outbox_new(node)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
     if ((st = p2pi_tables_new(&self->tables, node, self->outbox, config, setup)) == P2P_OK)
         self->loaded = p2pi_tables_loaded(self->tables);
@@ -115,10 +109,8 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
     if (self->given.attack != NULL || node->masked)
         p2pi_outbox_use_full_headers(outbox);
-    if ((st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id)) != P2P_OK ||
-        (st = p2pi_tables_resume(self->tables, self->checkpoints)) != P2P_OK)
-        return st;
-    return p2pi_signed_digests_open(&self->signed_digests, node, outbox, config->identity, attacks_messages(self));
+    st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id);
+    return st == P2P_OK ? p2pi_tables_resume(self->tables, self->checkpoints) : st;
 }
 
 /* Other nodes may use the description at the same time, so this node changes a copy. */
@@ -210,7 +202,6 @@ p2pi_machine_destroy(p2pi_machine **out)
     free(self->checked.list);
     free(self->complete.list);
     p2pi_start_values_free(self->start_values);
-    p2pi_signed_digests_free(self->signed_digests);
     p2pi_model_transfer_free(self->model_transfer);
     p2pi_optimality_clear(self->optimality);
     p2pi_model_sync_clear(self->model_sync);
@@ -269,12 +260,6 @@ p2pi_machine_health_record(p2pi_machine *self)
 }
 
 /* ---- at any time */
-
-p2p_status
-p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm)
-{
-    return p2pi_signed_digests_admit(self->signed_digests, swarm);
-}
 
 p2p_view
 p2pi_machine_solution(const p2pi_machine *self)

@@ -21,7 +21,7 @@
  *     ending.c            ends the run
  *     recording.c         collects reports, health and checkpoints
  *     node_verdict.c      decides whether checks end the run, and judges its result
- *     requests.c          changed options, means and kept data
+ *     requests.c          means and kept data
  */
 #ifndef P2PI_COMPONENTS_H
 #define P2PI_COMPONENTS_H
@@ -31,7 +31,6 @@
 #include "node/agreement/means.h"
 #include "node/agreement/model_transfer.h"
 #include "node/agreement/optimality.h"
-#include "node/agreement/option_changes.h"
 #include "node/agreement/roster.h"
 #include "node/agreement/start_values.h"
 #include "node/agreement/stop_notice.h"
@@ -40,7 +39,6 @@
 #include "node/agreement/tree_reduce.h"
 #include "node/byzantine/model_sync.h"
 #include "node/byzantine/shortage.h"
-#include "node/byzantine/signed_digests.h"
 #include "node/byzantine/stalls.h"
 #include "node/core/inbox.h"
 #include "node/core/quorum.h"
@@ -73,7 +71,7 @@ typedef enum {
 
 /** Counts that continue after a checkpoint. */
 typedef struct {
-    uint64_t saved, bytes_out, bytes_in;
+    uint64_t bytes_out, bytes_in;
 } p2pi_traffic;
 
 /** A wait that is logged if it becomes long. */
@@ -115,18 +113,16 @@ struct p2pi_machine {
     p2pi_withdrawals *withdrawals;
     p2pi_checkpoints *checkpoints;
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
-    p2pi_signed_digests *signed_digests;
     p2pi_health_record *health_record;
     p2pi_wait_clock *wait_clock;
     p2pi_patience *patience;
     p2pi_gauges *gauges;         /* of the health record; NULL: there is none */
     p2pi_optimality *optimality; /* NULL: the run has no checks */
     p2pi_model_transfer *model_transfer;
-    p2pi_model_sync *model_sync;         /* NULL unless every node is a root with a robust aggregator */
-    p2pi_option_changes *option_changes; /* NULL until an option changes */
-    p2pi_means *means;                   /* NULL until the first mean */
-    p2pi_sums *sums;                     /* NULL unless the run is masked */
-    p2pi_engine *engine;                 /* NULL until the swarm has agreed on the constants */
+    p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
+    p2pi_means *means;           /* NULL until the first mean */
+    p2pi_sums *sums;             /* NULL unless the run is masked */
+    p2pi_engine *engine;         /* NULL until the swarm has agreed on the constants */
 
     struct { /* assembly.c */
         size_t threads;

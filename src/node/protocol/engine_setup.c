@@ -36,10 +36,6 @@ check_idle_keys(const p2pi_description *v, const p2pi_engine_traits *traits)
     if (v->batch > 0 && (p2pi_method_row(&v->method)->traits & P2P_METHOD_CONSENSUS))
         return p2p_fail(P2P_ENOTSUP, "batch=%lld does nothing with method=%s: expected a method that uses gradients",
                         (long long)v->batch, v->method.s);
-    if (!traits->uniform && v->digest_every > 0)
-        return p2p_fail(P2P_ENOTSUP,
-                        "digest-every: method %s on topology %s sends different vectors to its neighbours",
-                        v->method.s, v->topology.s);
     return P2P_OK;
 }
 
@@ -56,9 +52,6 @@ fit_components(p2pi_machine *self)
     if (traits->messages > UINT16_MAX)
         return p2p_fail(P2P_ENOTSUP, "method %s: %zu messages in a hop: expected at most %d", v->method.s,
                         traits->messages, UINT16_MAX);
-    if (self->node.patient && self->signed_digests != NULL)
-        return p2p_fail(P2P_ENOTSUP,
-                        "`digest-every` does not work with `patience`: a late neighbour gets other vectors");
     if (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     return p2pi_outbox_reserve(self->outbox, traits->messages);
@@ -113,7 +106,6 @@ configure(const p2pi_machine *self, const p2pi_description *v, const double *con
         .patient = self->node.patient,
         .pool = self->setup.pool,
         .filter = self->given.filter.size > 0 ? &self->given.filter : NULL,
-        .storage = (p2pi_storage)v->state,
         .part = v->part > 0 ? (size_t)v->part : 0,
         .chunk = v->part == P2P_AUTO_INT ? P2PI_CHUNK_BYTES : 0,
         .window = P2PI_WINDOW_BYTES,

@@ -108,11 +108,8 @@ void p2pi_machine_for_good(p2pi_machine *self, p2pi_finality finality);
 p2p_status p2pi_machine_serve(p2pi_machine *self);
 /** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last message. */
 void p2pi_machine_abandon(p2pi_machine *self, p2p_status status);
-/** Use the signing keys of a description when the link uses its keys. P2P_EINVAL. */
-p2p_status p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm);
 
-/** As the public functions p2p_node_set, p2p_node_mean, p2p_node_keep and p2p_node_kept. Callbacks may call them. */
-p2p_status p2pi_machine_set(p2pi_machine *self, const char *option, const char *value);
+/** As the public functions p2p_node_mean, p2p_node_keep and p2p_node_kept. Callbacks may call them. */
 p2p_status p2pi_machine_mean(p2pi_machine *self, double *values, size_t count);
 int p2pi_machine_mean_has(const p2pi_machine *self, size_t rank);
 p2p_status p2pi_machine_keep(p2pi_machine *self, const void *bytes, size_t len);

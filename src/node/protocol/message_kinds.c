@@ -195,27 +195,13 @@ take_model(p2pi_machine *self, p2pi_node_message *message)
 static p2pi_change
 take_vector(p2pi_machine *self, p2pi_node_message *message)
 {
-    p2pi_change change = p2pi_inbox_check(self->inbox, message);
+    const p2pi_change change = p2pi_inbox_check(self->inbox, message);
 
-    if (change != P2PI_ACCEPTED ||
-        (change = p2pi_signed_digests_received(self->signed_digests, message)) != P2PI_ACCEPTED)
+    if (change != P2PI_ACCEPTED)
         return change;
     p2pi_quarantine_good(self->quarantine, message->from);
     p2pi_inbox_push(self->inbox, message);
     return p2pi_rounds_deliver(self, message->from);
-}
-
-static p2pi_change
-take_digests(p2pi_machine *self, p2pi_node_message *message)
-{
-    size_t unneeded, i;
-
-    p2pi_changes_apply(self, message->from, p2pi_signed_digests_take(self->signed_digests, message, &unneeded));
-    while (unneeded-- > 0)
-        p2pi_changes_apply(self, message->from, P2PI_UNNEEDED);
-    while ((i = p2pi_signed_digests_exposed(self->signed_digests)) != P2PI_NOBODY)
-        p2pi_changes_apply(self, i, P2PI_EXPELLED);
-    return P2PI_NO_CHANGE;
 }
 
 static p2pi_change
@@ -245,9 +231,9 @@ take_sum(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
-/* Changed options and means are unneeded unless they accompany a vector. */
+/* Means are unneeded unless they accompany a vector. */
 static p2pi_change
-take_paced(p2pi_machine *self, p2pi_node_message *message)
+take_mean(p2pi_machine *self, p2pi_node_message *message)
 {
     if (p2pi_requests_take(self, message) == P2PI_INVALID)
         return P2PI_INVALID;
@@ -401,12 +387,10 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_MODEL] = { P2PI_FROM_SESSION, P2PI_LIMITED, STARTING, { take_model } },
 
     [P2PI_DATA] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, OPENED, { take_vector } },
-    [P2PI_SIGNED_DIGESTS] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_digests } },
     [P2PI_MODEL_SYNC] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_sync } },
     [P2PI_CHECK] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_check } },
-    [P2PI_SET] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced } },
     [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { ignore, take_sum } },
-    [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_paced } },
+    [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_mean } },
 
     [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_heartbeat, ignore } },
     [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_notice } },

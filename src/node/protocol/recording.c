@@ -16,7 +16,7 @@ traffic_of(const p2pi_machine *self)
     const p2pi_traffic *before = &self->resumed.traffic;
     const p2pi_output out = p2pi_outbox_totals(self->outbox);
 
-    return (p2pi_traffic){ before->saved + out.saved, before->bytes_out + out.bytes,
+    return (p2pi_traffic){ before->bytes_out + out.bytes,
                            before->bytes_in + p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).bytes };
 }
 
@@ -102,7 +102,7 @@ p2pi_recording_report(p2pi_machine *self)
         .prices = p2pi_engine_conclusion(self->engine).prices,
         .warm_start = p2pi_engine_conclusion(self->engine).warm_start,
         .vectors_sent = (uint64_t)llround(counts.vectors),
-        .bits_sent = counts.bits - 8 * traffic.saved,
+        .bits_sent = counts.bits,
         .absences = p2pi_absences_list(absences_of(self), &self->node),
         .absence_count = absences_of(self)->count,
         .bytes_out = traffic.bytes_out,
@@ -202,7 +202,7 @@ p2pi_recording_health(p2pi_machine *self)
     if (self->engine != NULL) {
         g->node.compute = p2pi_engine_counts(self->engine).computing;
         g->node.residual = p2pi_verdict_of(self).bound;
-        g->node.bits_sent = p2pi_engine_counts(self->engine).bits - 8 * traffic.saved;
+        g->node.bits_sent = p2pi_engine_counts(self->engine).bits;
     }
     for (size_t i = 0; i < self->node.near.degree; i++)
         describe(self, i, &g->neighbours[i]);
@@ -225,12 +225,11 @@ list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 {
     p2pi_engine_memory(self->engine, p2pi_checkpoints_add, list);
     p2pi_checkpoints_add(list, "end count", &self->termination.end_count, sizeof self->termination.end_count);
-    p2pi_checkpoints_add(list, "saved", &traffic->saved, sizeof traffic->saved);
     p2pi_checkpoints_add(list, "bytes out", &traffic->bytes_out, sizeof traffic->bytes_out);
     p2pi_checkpoints_add(list, "bytes in", &traffic->bytes_in, sizeof traffic->bytes_in);
 }
 
-static const char kept_name[] = "kept data", options_name[] = "changed options", check_name[] = "optimality check";
+static const char kept_name[] = "kept data", check_name[] = "optimality check";
 
 /* A run without a tolerance can resume one with a tolerance. It reads the state of the check, and does not use it. */
 static p2p_status
@@ -246,17 +245,15 @@ list_check(p2pi_machine *self, p2pi_checkpoints *list)
     return p2pi_checkpoints_add(list, check_name, state, bytes);
 }
 
-/* A checkpoint has these parts only if the program uses them. */
+/* A checkpoint has this part only if the program uses it. */
 static void
-list_requests(p2pi_machine *self, p2pi_checkpoints *list, uint8_t *options, size_t options_len)
+list_kept(p2pi_machine *self, p2pi_checkpoints *list)
 {
     size_t len;
     void *kept = p2pi_model_transfer_kept(self->model_transfer, &len);
 
     if (len > 0)
         p2pi_checkpoints_add(list, kept_name, kept, len);
-    if (options_len > 0 && options_len <= P2PI_OPTION_CHANGES_BYTES)
-        p2pi_checkpoints_add(list, options_name, options, options_len);
 }
 
 static int
@@ -266,19 +263,13 @@ is_whole(const p2pi_machine *self)
            self->node.graph.reached == p2p_swarm_size(self->node.swarm);
 }
 
-/* The list borrows these values until it is written. */
-typedef struct {
-    uint8_t options[P2PI_OPTION_CHANGES_BYTES];
-    p2pi_traffic traffic;
-} copies;
-
+/* The list borrows *traffic until it is written. */
 static void
-list_all(p2pi_machine *self, p2pi_checkpoints *list, copies *c)
+list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 {
-    c->traffic = traffic_of(self);
-    list_state(self, list, &c->traffic);
-    list_requests(self, list, c->options,
-                  self->option_changes != NULL ? p2pi_option_changes_write(self->option_changes, c->options) : 0);
+    *traffic = traffic_of(self);
+    list_state(self, list, traffic);
+    list_kept(self, list);
     if (self->optimality != NULL)
         list_check(self, list);
     p2pi_tables_list(self->tables, list, 0);
@@ -288,19 +279,19 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, copies *c)
 void
 p2pi_recording_save(p2pi_machine *self)
 {
-    copies c;
+    p2pi_traffic traffic;
 
     if (!p2pi_checkpoints_due(self->checkpoints, self->end.reason, p2pi_patience_lag(self->patience)) ||
         self->run.activity > P2PI_RESTORING || p2pi_optimality_repeats(self->optimality))
         return;
-    list_all(self, self->checkpoints, &c);
+    list_all(self, self->checkpoints, &traffic);
     p2pi_checkpoints_save(self->checkpoints, is_whole(self));
 }
 
 p2p_status
 p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
 {
-    copies c;
+    p2pi_traffic traffic;
 
     if (isnan(self->run.began) || self->node.round == 0)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: no round is complete");
@@ -309,22 +300,20 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
         return P2P_ENOMEM;
     p2pi_tables_bind(self->tables, self->exports); /* it has no files to refuse */
-    list_all(self, self->exports, &c);
+    list_all(self, self->exports, &traffic);
     return p2pi_checkpoints_write(self->exports, path);
 }
 
 p2p_status
 p2pi_recording_load(p2pi_machine *self, uint32_t round)
 {
-    const size_t len = p2pi_checkpoints_measure(self->checkpoints, round, options_name);
     p2p_status st = p2pi_model_transfer_keep(self->model_transfer, NULL,
                                              p2pi_checkpoints_measure(self->checkpoints, round, kept_name));
-    uint8_t options[P2PI_OPTION_CHANGES_BYTES];
 
     if (st != P2P_OK)
         return st;
     list_state(self, self->checkpoints, &self->resumed.traffic);
-    list_requests(self, self->checkpoints, options, len);
+    list_kept(self, self->checkpoints);
     p2pi_tables_list(self->tables, self->checkpoints, round);
     if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) > 0)
         st = list_check(self, self->checkpoints);
@@ -334,5 +323,5 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
     }
     self->node.round = self->resumed.round = round;
     p2pi_optimality_resume(self->optimality);
-    return len > 0 ? p2pi_requests_resume(self, options, len) : P2P_OK;
+    return P2P_OK;
 }

@@ -6,22 +6,6 @@
 static const double mean_pause = 0.005;
 
 static p2p_status
-set_option(void *user, const char *option, const char *value, int apply)
-{
-    return p2pi_engine_set(((p2pi_machine *)user)->engine, option, value, apply);
-}
-
-static p2p_status
-need_option_changes(p2pi_machine *self)
-{
-    if (p2pi_is_silenced(&self->node, P2PI_SET))
-        return p2p_fail(P2P_ENOTSUP, "node %u: the options of a masked run cannot change", self->node.rank);
-    if (self->option_changes == NULL)
-        self->option_changes = p2pi_option_changes_new(&self->node, self->outbox, set_option, self);
-    return self->option_changes != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
-}
-
-static p2p_status
 need_means(p2pi_machine *self)
 {
     if (p2pi_is_silenced(&self->node, P2PI_MEAN))
@@ -40,19 +24,6 @@ position(const p2pi_machine *self)
 }
 
 /* ---- calls of the program */
-
-p2p_status
-p2pi_machine_set(p2pi_machine *self, const char *option, const char *value)
-{
-    p2p_status st;
-
-    if (self->node.phase == P2PI_ENDED)
-        return p2p_fail(P2P_EINVAL, "option %s: the run has ended", option);
-    if (self->node.phase != P2PI_RUNNING)
-        return p2p_fail(P2P_ETIMEDOUT, "option %s: the rounds have not begun: call again later", option);
-    st = need_option_changes(self);
-    return st == P2P_OK ? p2pi_option_changes_request(self->option_changes, option, value) : st;
-}
 
 p2p_status
 p2pi_machine_mean(p2pi_machine *self, double *values, size_t count)
@@ -110,17 +81,13 @@ p2pi_requests_blocked(const p2pi_machine *self)
 void
 p2pi_requests_send(p2pi_machine *self)
 {
-    if (self->option_changes != NULL)
-        p2pi_option_changes_send(self->option_changes);
     if (self->means != NULL)
         p2pi_means_send(self->means, 0);
 }
 
 void
-p2pi_requests_repeat(p2pi_machine *self, size_t i)
+p2pi_requests_repeat(p2pi_machine *self)
 {
-    if (self->option_changes != NULL && p2pi_takes_part(&self->node, i))
-        p2pi_option_changes_repeat(self->option_changes, i);
     if (self->means != NULL)
         p2pi_means_repeat(self->means);
 }
@@ -128,9 +95,6 @@ p2pi_requests_repeat(p2pi_machine *self, size_t i)
 void
 p2pi_requests_tick(p2pi_machine *self, int due)
 {
-    for (size_t i = 0; due && i < self->node.near.degree; i++)
-        if (self->option_changes != NULL && p2pi_takes_part(&self->node, i))
-            p2pi_option_changes_repeat(self->option_changes, i);
     if (self->means == NULL)
         return;
     if (due)
@@ -144,20 +108,7 @@ p2pi_requests_tick(p2pi_machine *self, int due)
 p2pi_change
 p2pi_requests_take(p2pi_machine *self, p2pi_node_message *message)
 {
-    const p2pi_header *h = &message->header;
-    p2p_status st = P2P_OK;
-
-    if (h->kind == P2PI_MEAN && need_means(self) == P2P_OK)
-        st = p2pi_means_take(self->means, message);
-    if (h->kind == P2PI_SET && self->engine != NULL && need_option_changes(self) == P2P_OK)
-        st = p2pi_option_changes_read(self->option_changes, message->from, h->round, message->payload, h->payload);
-    return st == P2P_EPROTO ? P2PI_INVALID : P2PI_NO_CHANGE;
-}
-
-p2p_status
-p2pi_requests_resume(p2pi_machine *self, const uint8_t *table, size_t len)
-{
-    if (need_option_changes(self) != P2P_OK)
-        return P2P_ENOMEM;
-    return p2pi_option_changes_read(self->option_changes, P2PI_NOBODY, self->node.round, table, len);
+    if (need_means(self) != P2P_OK)
+        return P2PI_NO_CHANGE;
+    return p2pi_means_take(self->means, message) == P2P_EPROTO ? P2PI_INVALID : P2PI_NO_CHANGE;
 }

@@ -151,7 +151,7 @@ restore_edge(p2pi_machine *self, size_t i)
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_REJOINED);
     if (!self->node.edges[i].was_up)
         p2pi_link_state_repeat(self->link_state, i);
-    p2pi_requests_repeat(self, i);
+    p2pi_requests_repeat(self);
     send_state(self, i);
     p2pi_returning_state(self, i);
 }

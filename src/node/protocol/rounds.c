@@ -148,7 +148,6 @@ flush(p2pi_machine *self)
 static p2p_status
 send_vector(p2pi_machine *self, const p2pi_task *task)
 {
-    p2pi_header header;
     p2p_status st;
 
     p2pi_outbox_hold(self->outbox);
@@ -159,8 +158,7 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
     }
     if (self->optimality != NULL && task->number == 0)
         p2pi_optimality_send(self->optimality, self->run.hops);
-    if ((st = p2pi_outbox_vector(self->outbox, task, &header)) == P2P_OK)
-        st = p2pi_signed_digests_sent(self->signed_digests, &header, task);
+    st = p2pi_outbox_vector(self->outbox, task);
     if (st == P2P_OK && !task->more)
         flush(self);
     return st;
@@ -375,8 +373,6 @@ close_round(p2pi_machine *self)
     if (self->optimality != NULL)
         p2pi_optimality_round(self->optimality, p2pi_engine_iterate(self->engine), p2pi_engine_personal(self->engine),
                               p2pi_engine_conclusion(self->engine).bound);
-    if (self->option_changes != NULL && self->run.hops > 0)
-        p2pi_option_changes_count(self->option_changes);
     log_warning(self, 1);
     reports = p2pi_health_record_round(self->health_record);
     self->mode->complete(self);
@@ -386,7 +382,6 @@ close_round(p2pi_machine *self)
         p2pi_changes_graph(self);
     p2pi_missing_review(self->missing);
     choose_pace(self);
-    p2pi_signed_digests_round(self->signed_digests);
     p2pi_recording_save(self);
 }
 
@@ -447,7 +442,7 @@ compute(p2pi_machine *self)
     p2pi_work_clock_run(&self->work, task.kind == P2PI_TASK_GRADIENT || task.kind == P2PI_TASK_TIME, self->node.now);
 }
 
-/* The round only counts. Checks and changed options advance as in a round with one hop. */
+/* The round only counts. Checks and means advance as in a round with one hop. */
 static void
 leave_out_round(p2pi_machine *self)
 {
@@ -466,8 +461,6 @@ reach_round(p2pi_machine *self)
 {
     while (self->node.phase == P2PI_RUNNING && self->mode->prepare(self)) {
         self->run.hops = 0;
-        if (self->option_changes != NULL)
-            p2pi_option_changes_apply(self->option_changes);
         if (p2pi_patience_lag(self->patience) == 0)
             return 1;
         leave_out_round(self);

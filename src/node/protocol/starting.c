@@ -98,7 +98,7 @@ own_numbers(p2pi_machine *self, p2pi_numbers *out)
                             method);
     p2pi_checkpoints_propose(self->checkpoints, out);
     traits = p2pi_engine_traits_of(self->engine);
-    return p2pi_inbox_reserve(self->inbox, traits->messages, traits->longest);
+    return p2pi_inbox_reserve(self->inbox, traits->messages);
 }
 
 /* ---- beginning */
@@ -116,7 +116,7 @@ use_agreed_numbers(p2pi_machine *self)
 /*
  * An old model would set the neighbours back, or the whole swarm if this node is the root of a star. The method
  * therefore starts again from a newer model of the swarm, unless only the checkpoint has the model of this node.
- * The checkpoint is loaded in each case, because it also has the kept data, the changed options and the traffic.
+ * The checkpoint is loaded in each case, because it also has the kept data and the traffic.
  */
 static p2p_status
 load_checkpoint(p2pi_machine *self, uint32_t round, int joining)

@@ -250,7 +250,6 @@ take_keys(zmq_link *self)
             self->client.changed(self->client.user, i, event);
     if (p2pi_zap_has_removed(self->server.zap) && self->server.guard != NULL)
         p2pi_guard_close(self->server.guard, is_of_neighbour, self);
-    self->client.admitted(self->client.user);
 }
 
 p2p_status

@@ -35,7 +35,6 @@ START_TEST(nodes_refuse_null)
     ck_null(p2p_node_step(p->node, NULL));
     ck_null(p2p_node_read(p->node, (p2p_vec){ NULL, DIM, P2P_F64 }, NULL));
     ck_null(p2p_node_health(p->node, NULL, NULL, 0));
-    ck_null(p2p_node_set(p->node, "step", NULL));
     ck_null(p2p_node_keep(p->node, NULL, 1));
     ck_null(p2p_node_mean(p->node, NULL, 1));
     ck_ok(p2p_node_keep(p->node, "abc", 3));

@@ -308,15 +308,13 @@ use_the_swarm(program *self)
 
     if (self->event.round == 0)
         ck_assert_double_eq(self->x[0], 5);
-    if (self->event.round == 3 && self == programs)
-        ck_ok(p2p_node_set(self->node, "step", "0.25"));
     if (p2p_node_mean(self->node, &rank, 1) == P2P_OK)
         mean_rank[self->config.rank] = rank;
 }
 
-START_TEST(own_loops_share_the_first_model_an_option_and_a_mean)
+START_TEST(own_loops_share_the_first_model_and_a_mean)
 {
-    DESCRIBE("method", "ef21:step=1e-9", "compressor", "identity", "topology", "complete", "rounds", "200");
+    DESCRIBE("method", "ef21:step=0.25", "compressor", "identity", "topology", "complete", "rounds", "200");
     programs->x[0] = 5;
     open_all(open_background);
     train_all(use_the_swarm);
@@ -435,7 +433,7 @@ own_loop_suite(void)
     tcase_add_test(tc, an_optimiser_of_the_program_updates_x_in_place);
     tcase_add_loop_test(tc, single_layers_give_the_same_result, 0, 13);
     tcase_add_test(tc, updates_in_place_and_gradients_do_not_mix);
-    tcase_add_test(tc, own_loops_share_the_first_model_an_option_and_a_mean);
+    tcase_add_test(tc, own_loops_share_the_first_model_and_a_mean);
     tcase_add_loop_test(tc, a_blocking_mean_includes_the_nodes_that_ask, 0, 2);
     tcase_add_test(tc, timeouts_and_refused_gradients_do_not_change_the_result);
     tcase_add_test(tc, the_time_of_the_program_counts_as_computing);

@@ -142,16 +142,7 @@ END_TEST
 
 /* ---- updates in place have the effect of gradients */
 
-enum { STEADY, OTHER_STEP, FAILURE, HISTORIES };
-
-/* The step size leaves 1 and returns to it. */
-static void
-change_step(void)
-{
-    ck_ok(p2p_node_set(programs->node, "step", "0.5"));
-    reach(0, 20);
-    ck_ok(p2p_node_set(programs->node, "step", "1"));
-}
+enum { STEADY, DECAY, FAILURE, HISTORIES };
 
 /* The node fails after it has sent some of its parts, and its neighbours run into their timeout. */
 static void
@@ -171,20 +162,19 @@ fail_and_rejoin(void)
 static void
 run_history(style how, int row, int history, const char *rounds, double out[NODES][DIM])
 {
-    static const char *const rows[][3] = {
-        { "choco:step=1,decay=0,gossip=0.5", "topk:k=50%", "full" },
-        { "choco:step=1,decay=0,gossip=0.5", "identity", "sum" },
-        { "cold:step=1", "qinf:bits=4", "full" },
-        { "cold:step=1", "identity", "sum" },
-        { "cold:step=1", "topk:k=50%", "sum" },
+    static const char *const rows[][2] = {
+        { "choco:step=1,gossip=0.5", "topk:k=50%" },
+        { "choco:step=1,gossip=0.5", "identity" },
+        { "cold:step=1", "qinf:bits=4" },
+        { "cold:step=1", "identity" },
+        { "cold:step=1", "topk:k=50%" },
     };
+    char method[96];
 
-    DESCRIBE("method", rows[row][0], "compressor", rows[row][1], "state", rows[row][2], "topology", "path", "rounds",
-             rounds);
+    snprintf(method, sizeof method, "%s,decay=%g", rows[row][0], history == DECAY ? 0.01 : 0);
+    DESCRIBE("method", method, "compressor", rows[row][1], "topology", "path", "rounds", rounds);
     begin(how);
     reach(0, 10);
-    if (history == OTHER_STEP)
-        change_step();
     if (history == FAILURE)
         fail_and_rejoin();
     for (size_t i = 0; i < NODES; i++) {

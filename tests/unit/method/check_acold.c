@@ -125,7 +125,6 @@ START_TEST(unfit_settings_are_refused_with_a_remedy)
     static const struct {
         const char *topology, *compressor, *aggregator, *remedy;
         size_t batch;
-        p2pi_storage storage;
     } rows[] = {
         { "ring", "qinf:bits=4", NULL, "batch 4: expected 0", .batch = 4 },
         { "complete", "qinf:bits=4", "trimmed-mean:f=1", "supports only the mean", .batch = 0 },
@@ -133,13 +132,11 @@ START_TEST(unfit_settings_are_refused_with_a_remedy)
         { "directed-ring", "qinf:bits=4", NULL, "rows and columns sum to 1", .batch = 0 },
         { "ring", "sign", NULL, "use qinf:bits=4 or topk", .batch = 0 },
         { "ring", "randk:k=25%", NULL, "use qinf:bits=4 or topk", .batch = 0 },
-        { "ring", "qinf:bits=4", NULL, "use state auto", .storage = P2PI_STORE_SUM },
     };
 
     trial_open_logistic(&t, rows[_i].topology, 6, "logistic", "sample:heart");
     t.aggregator = rows[_i].aggregator;
     t.batch.size = rows[_i].batch;
-    t.storage = rows[_i].storage;
     ck_fails(trial_start(&t, "acold", rows[_i].compressor), P2P_ENOTSUP, rows[_i].remedy);
 }
 END_TEST
@@ -268,7 +265,7 @@ acold_suite(void)
     tcase_add_loop_test(tc, it_needs_no_mu, 0, 2);
     tcase_add_test(tc, floats_keep_small_steps);
     tcase_add_test(tc, chunks_reach_the_optimum);
-    tcase_add_loop_test(tc, unfit_settings_are_refused_with_a_remedy, 0, 7);
+    tcase_add_loop_test(tc, unfit_settings_are_refused_with_a_remedy, 0, 6);
     tcase_add_loop_test(tc, an_unstable_run_diverges_without_the_safeguard, 0, 2);
     tcase_add_loop_test(tc, an_unstable_run_converges_with_the_safeguard, 0, 2);
     tcase_add_test(tc, nodes_with_different_frictions_find_the_optimum);

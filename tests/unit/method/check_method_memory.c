@@ -196,24 +196,15 @@ START_TEST(an_engine_allocates_the_vectors_of_its_method)
 {
     static const struct {
         const char *method, *topology;
-        p2pi_storage storage;
         int more;
     } rows[] = {
-        { "dgd:step=0.1", "ring", P2PI_STORE_FULL, 0 },
-        { "dgd:step=0.1", "complete", P2PI_STORE_FULL, 0 },
-        { "sgd:step=0.1", "complete", P2PI_STORE_FULL, 0 },
-        { "choco:step=0.1", "ring", P2PI_STORE_FULL, 3 }, /* a reference of each member */
-        { "cold:step=0.1", "ring", P2PI_STORE_FULL, 6 },  /* and a dual vector of each edge, and their sum */
-        { "cold:step=0.1", "complete", P2PI_STORE_FULL, 8 },
-        { "choco:step=0.1", "complete", P2PI_STORE_SUM,
-          3 }, /* its reference, the Laplacian, and a message that rebuilds it */
-        { "cold:step=0.1", "ring", P2PI_STORE_SUM, 4 }, /* sums do not grow with the degree */
-        { "cold:step=0.1", "complete", P2PI_STORE_SUM, 4 },
+        { "dgd:step=0.1", "ring", 0 },      { "dgd:step=0.1", "complete", 0 },
+        { "sgd:step=0.1", "complete", 0 },  { "choco:step=0.1", "ring", 3 }, /* a reference of each member */
+        { "cold:step=0.1", "ring", 6 }, /* and a dual vector of each edge, and their sum */
+        { "cold:step=0.1", "complete", 8 },
     };
     p2p_topology_figures figures;
-    p2pi_engine_config config = {
-        .figures = &figures, .method = rows[_i].method, .compressor = "identity", .storage = rows[_i].storage
-    };
+    p2pi_engine_config config = { .figures = &figures, .method = rows[_i].method, .compressor = "identity" };
     double growth;
 
     ck_ok(p2p_topology_new(&topology, rows[_i].topology, NULL, NODES, 1));
@@ -307,7 +298,7 @@ main(void)
     TCase *tc = tcase_create("methods");
 
     tcase_add_loop_test(tc, a_round_allocates_nothing, 0, (int)count_methods());
-    tcase_add_loop_test(tc, an_engine_allocates_the_vectors_of_its_method, 0, 9);
+    tcase_add_loop_test(tc, an_engine_allocates_the_vectors_of_its_method, 0, 6);
     tcase_add_loop_test(tc, a_checkpoint_changes_nothing, 0, LOW_RANKS + (int)count_methods());
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);

@@ -1,6 +1,8 @@
 /* Parts, threads, gradients of the driver, and options that change during a run. */
+#include "base/option_value.h"
 #include "compress/collective.h"
 #include "compress/pipeline/pipeline.h"
+#include "engine/engine_state.h"
 #include "engine/parts.h"
 #include "engine/stages.h"
 #include "method/method_family.h"
@@ -376,20 +378,14 @@ START_TEST(two_hops_keep_the_budget_of_the_windows)
 {
     static const struct {
         size_t vectors;
-        p2pi_storage storage;
         size_t first_window; /* chunks */
-    } rows[] = { { 1, P2PI_STORE_AUTO, 8 },
-                 { 3, P2PI_STORE_AUTO, 24 },
-                 { 4, P2PI_STORE_AUTO, 64 },
-                 { 0, P2PI_STORE_AUTO, 64 },
-                 { 1, P2PI_STORE_FULL, 64 } };
+    } rows[] = { { 1, 8 }, { 3, 24 }, { 4, 64 }, { 0, 64 } };
     p2pi_engine_config config = on("complete", "dgd", "identity");
     size_t sent = 0;
     p2pi_task task;
 
     config.chunk = WIDTH * sizeof(double);
     config.window = rows[_i].vectors * DIM * sizeof(double);
-    config.storage = rows[_i].storage;
     ck_ok(start(&one, config, 0, 1));
     p2pi_engine_round(one.engines[0], 0);
     do {
@@ -578,7 +574,16 @@ START_TEST(a_delay_follows_its_equations)
 }
 END_TEST
 
-/* A method that has copied its step size in start would ignore the change. */
+static int
+has_option_step(const p2p_method *table)
+{
+    const p2p_option *options = table->entry.options;
+    const p2p_option *step = options != NULL ? p2pi_option_find(options, p2pi_span_of("step")) : NULL;
+
+    return step != NULL && step->offset == offsetof(p2p_method_options, step);
+}
+
+/* A method that has copied its step size in start would ignore a schedule. */
 START_TEST(every_method_follows_a_new_step_size)
 {
     p2pi_engine_config config = on("star", NULL, NULL);
@@ -587,28 +592,19 @@ START_TEST(every_method_follows_a_new_step_size)
 
     for (size_t i = 0; (config.table = p2pi_method_table(i)) != NULL; i++) {
         config.method = config.table->entry.name;
-        if (start(&one, config, 0, 0) != P2P_OK || p2pi_engine_set(one.engines[0], "step", "0.00123", 0) != P2P_OK ||
+        if (!has_option_step(config.table) || start(&one, config, 0, 0) != P2P_OK ||
             lockstep_round(&one, 0) != P2P_OK)
             continue;
         ck_ok(start(&other, config, 0, 0));
         ck_ok(lockstep_round(&other, 0));
         for (size_t k = 0; k < NODES; k++)
-            ck_ok(p2pi_engine_set(other.engines[k], "step", "0.00123", 1));
+            p2pi_first_part(other.engines[k])->options->step = 0.00123;
         if (end_equal(1, 12))
             snprintf(deaf + strlen(deaf), sizeof deaf - strlen(deaf), " %s", config.method);
         changed++;
     }
     ck_assert_str_eq(deaf, "");
     ck_assert_uint_ge(changed, 90);
-}
-END_TEST
-
-START_TEST(other_changes_are_refused)
-{
-    ck_ok(start(&one, on("ring", "cold", "identity"), 0, 0));
-    ck_fails(p2pi_engine_set(one.engines[0], "gossip", "0.1", 1), P2P_EINVAL, "cannot change during a run");
-    ck_fails(p2pi_engine_set(one.engines[0], "step", "auto", 1), P2P_EINVAL, "expected a number");
-    ck_fails(p2pi_engine_set(one.engines[0], "step", "-1", 1), P2P_EINVAL, "-1");
 }
 END_TEST
 
@@ -633,12 +629,11 @@ parts_suite(void)
     tcase_add_test(tc, a_chunk_is_mixed_while_others_travel);
     tcase_add_test(tc, a_failure_within_a_hop_keeps_the_optimum);
     tcase_add_loop_test(tc, an_infinite_gradient_in_a_chunk_is_named_in_its_round, 0, 7);
-    tcase_add_loop_test(tc, two_hops_keep_the_budget_of_the_windows, 0, 5);
+    tcase_add_loop_test(tc, two_hops_keep_the_budget_of_the_windows, 0, 4);
     tcase_add_loop_test(tc, windows_keep_delays_and_clipping, 0, 4);
     tcase_add_test(tc, messages_go_where_the_driver_wants_them);
     tcase_add_loop_test(tc, a_delay_sends_before_the_gradient, 0, 3);
     tcase_add_loop_test(tc, a_delay_follows_its_equations, 0, 3);
-    tcase_add_test(tc, other_changes_are_refused);
     suite_add_tcase(suite, tc);
     tc = tcase_create("all methods");
     tcase_set_tags(tc, "native");

@@ -1,7 +1,8 @@
-/* State that needs less memory: sums, 16 bits, and the sample of the movement. */
+/* The stored state of gossip: references, dual vectors, and the sample of the movement. */
 #include "trial.h"
 
 #include "collective/gossip_kernels.h"
+#include "engine/engine_state.h"
 #include "engine/movement.h"
 
 #include <math.h>
@@ -11,10 +12,9 @@ enum { NODES = 9, DIM = 33 };
 static trial t;
 
 static void
-open_torus(p2p_dtype type, p2pi_storage storage)
+open_torus(void)
 {
-    trial_open(&t, "torus:rows=3,cols=3", NODES, "quadratic:dim=33", type, 1);
-    t.storage = storage;
+    trial_open(&t, "torus:rows=3,cols=3", NODES, "quadratic:dim=33", P2P_F64, 1);
 }
 
 static void
@@ -23,27 +23,18 @@ close_trial(void)
     trial_close(&t);
 }
 
-static const char *const runs[][2] = {
-    { "cold", "topk:k=30%" }, { "cold", "qinf:bits=2" }, { "cold", "identity" }, { "choco:local=2", "sign" }
-};
-
-START_TEST(sums_give_the_iterates_of_the_full_state)
+static void
+remove_echoes(void)
 {
-    double full[DIM];
-    const p2p_vec x = { full, DIM, P2P_F64 };
+    for (size_t i = 0; i < t.n; i++) {
+        p2pi_transfer *transfer = p2pi_first_part(t.swarm.engines[i])->collectives->transfers;
 
-    open_torus(P2P_F64, P2PI_STORE_FULL);
-    ck_ok(trial_start(&t, runs[_i][0], runs[_i][1]));
-    ck_ok(lockstep_rounds(&t.swarm, 0, 20));
-    p2p_vec_copy(x, p2pi_engine_iterate(t.swarm.engines[4]));
-    t.storage = P2PI_STORE_SUM;
-    ck_ok(trial_start(&t, runs[_i][0], runs[_i][1]));
-    ck_ok(lockstep_rounds(&t.swarm, 0, 20));
-    ck_assert_double_lt(p2p_vec_distance(p2p_view_of(x), p2pi_engine_iterate(t.swarm.engines[4])), 1e-11);
+        ck_assert_ptr_nonnull(transfer->echo);
+        transfer->echo = NULL;
+    }
 }
-END_TEST
 
-/* With long vectors, the full state uses the echoes of the received messages. The sums use the messages themselves. */
+/* With long vectors, a node uses the echoes of the messages. Without echoes, it decodes the messages again. */
 START_TEST(echoes_give_the_iterates_of_the_messages)
 {
     static double full[5000];
@@ -54,31 +45,24 @@ START_TEST(echoes_give_the_iterates_of_the_messages)
         p2p_problem_destroy(&t.problems[i]);
         ck_ok(p2p_problem_new(&t.problems[i], "quadratic:dim=5000", NULL, P2P_F64, i, t.n, 1));
     }
-    t.storage = P2PI_STORE_FULL;
     ck_ok(trial_start(&t, "cold", "qinf:bits=4"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 6));
     p2p_vec_copy(x, p2pi_engine_iterate(t.swarm.engines[1]));
-    t.storage = P2PI_STORE_SUM;
     ck_ok(trial_start(&t, "cold", "qinf:bits=4"));
+    remove_echoes();
     ck_ok(lockstep_rounds(&t.swarm, 0, 6));
     ck_assert_double_lt(p2p_vec_distance(p2p_view_of(x), p2pi_engine_iterate(t.swarm.engines[1])), 1e-10);
 }
 END_TEST
 
-/* The limits for 16 bits are eight times the unit of rounding. */
-static const struct {
-    p2pi_storage storage;
-    double error;
-} forms[] = { { P2PI_STORE_SUM, 1e-10 }, { P2PI_STORE_F16, 0x1p-8 }, { P2PI_STORE_BF16, 0x1p-5 } };
-
-/* Node 0 loses one edge in each round, so epochs overtake each other. It is then restored in the same way. */
+/* Node 0 loses one edge in each round. It is then restored in the same way. */
 START_TEST(the_remaining_nodes_reach_their_optimum)
 {
     static const size_t neighbour[] = { 1, 2, 3, 6 };
     static const int is_in[NODES] = { 0, 1, 1, 1, 1, 1, 1, 1, 1 };
     const p2p_view optimum = { t.optimum, DIM, P2P_F64 };
 
-    open_torus(P2P_F64, forms[_i].storage);
+    open_torus();
     ck_ok(trial_start(&t, "cold", "qinf:bits=4"));
     for (uint32_t k = 0; k < 300; k++) {
         if (k >= 20 && k < 24)
@@ -87,42 +71,14 @@ START_TEST(the_remaining_nodes_reach_their_optimum)
     }
     trial_optimum(&t, is_in);
     ck_assert_double_lt(p2p_vec_distance(optimum, p2pi_engine_iterate(t.swarm.engines[4])) / p2p_vec_norm2(optimum),
-                        forms[_i].error);
+                        1e-10);
     for (uint32_t k = 300; k < 600; k++) {
         if (k < 304)
             ck_ok(lockstep_restore(&t.swarm, 0, neighbour[k - 300]));
         ck_ok(lockstep_round(&t.swarm, k));
     }
     trial_optimum(&t, NULL);
-    ck_assert_double_lt(lockstep_error(&t.swarm, t.optimum), forms[_i].error);
-}
-END_TEST
-
-/* With a delay, a program can save its node after it has sent. The resumed node must announce its epoch again. */
-START_TEST(a_repeated_round_repeats_its_announcement)
-{
-    open_torus(P2P_F64, P2PI_STORE_SUM);
-    ck_ok(trial_start(&t, "choco:delay=1", "sign"));
-    ck_ok(lockstep_round(&t.swarm, 0));
-    lockstep_drop(&t.swarm, 0, 1);
-    for (int attempt = 0; attempt < 2; attempt++) {
-        ck_ok(lockstep_begin(&t.swarm, 0, 1));
-        ck_assert_uint_gt(t.swarm.sent[0].message[1].len, 0);
-    }
-}
-END_TEST
-
-START_TEST(rounding_errors_of_float_sums_stop_growing)
-{
-    double early;
-
-    open_torus(P2P_F32, P2PI_STORE_SUM);
-    ck_ok(trial_start(&t, "cold", "qinf:bits=4"));
-    ck_ok(lockstep_rounds(&t.swarm, 0, 300));
-    early = lockstep_error(&t.swarm, t.optimum);
-    ck_ok(lockstep_rounds(&t.swarm, 300, 3000));
-    ck_assert_double_lt(early, 1e-4);
-    ck_assert_double_lt(lockstep_error(&t.swarm, t.optimum), 2 * early);
+    ck_assert_double_lt(lockstep_error(&t.swarm, t.optimum), 1e-10);
 }
 END_TEST
 
@@ -136,20 +92,11 @@ cut_short(void *user, uint32_t round, size_t from, size_t to, p2pi_message *mess
 
 START_TEST(an_invalid_message_is_refused)
 {
-    open_torus(P2P_F64, forms[_i].storage);
+    open_torus();
     ck_ok(trial_start(&t, "cold", "qinf:bits=4"));
     t.swarm.said = cut_short;
     ck_ok(lockstep_rounds(&t.swarm, 0, 3));
     ck_fails(lockstep_round(&t.swarm, 3), P2P_EPROTO, "qinf");
-}
-END_TEST
-
-START_TEST(a_form_without_effect_is_refused)
-{
-    open_torus(P2P_F64, forms[_i].storage);
-    ck_fails(trial_start(&t, "dgd", "identity"), P2P_ENOTSUP, "would have no effect");
-    t.aggregator = "trimmed-mean:f=1";
-    ck_fails(trial_start(&t, "choco", "sign"), P2P_ENOTSUP, "expected state full");
 }
 END_TEST
 
@@ -159,12 +106,9 @@ START_TEST(the_state_has_its_documented_size)
     static const struct {
         const char *method;
         size_t nodes;
-        p2pi_storage storage;
         double vectors;
-    } cases[] = { { "cold", 3, P2PI_STORE_AUTO, 7 },   { "cold", 64, P2PI_STORE_AUTO, 4 },
-                  { "cold", 3, P2PI_STORE_SUM, 4 },    { "cold", 3, P2PI_STORE_F16, 4.5 },
-                  { "choco", 9, P2PI_STORE_AUTO, 10 }, { "choco", 9, P2PI_STORE_SUM, 3 } };
-    p2pi_engine_config config = { .method = cases[_i].method, .storage = cases[_i].storage, .smoothness = 10 };
+    } cases[] = { { "cold", 3, 7 }, { "choco", 9, 10 } };
+    p2pi_engine_config config = { .method = cases[_i].method, .smoothness = 10 };
     p2pi_engine *engine;
     size_t bytes = 0;
 
@@ -220,14 +164,10 @@ storage_suite(void)
     TCase *tc = tcase_create("storage");
 
     tcase_add_checked_fixture(tc, NULL, close_trial);
-    tcase_add_loop_test(tc, sums_give_the_iterates_of_the_full_state, 0, 4);
     tcase_add_test(tc, echoes_give_the_iterates_of_the_messages);
-    tcase_add_loop_test(tc, the_remaining_nodes_reach_their_optimum, 0, 3);
-    tcase_add_test(tc, a_repeated_round_repeats_its_announcement);
-    tcase_add_test(tc, rounding_errors_of_float_sums_stop_growing);
-    tcase_add_loop_test(tc, an_invalid_message_is_refused, 0, 3);
-    tcase_add_loop_test(tc, a_form_without_effect_is_refused, 0, 3);
-    tcase_add_loop_test(tc, the_state_has_its_documented_size, 0, 6);
+    tcase_add_test(tc, the_remaining_nodes_reach_their_optimum);
+    tcase_add_test(tc, an_invalid_message_is_refused);
+    tcase_add_loop_test(tc, the_state_has_its_documented_size, 0, 2);
     suite_add_tcase(suite, tc);
     tc = tcase_create("movement");
     tcase_add_loop_test(tc, divergence_shows_outside_of_the_sample, 0, 2);

@@ -219,7 +219,6 @@ trial_start(trial *t, const char *method, const char *compressor)
         .aggregator = t->aggregator,
         .channel = t->channel,
         .batch = t->batch,
-        .storage = t->storage,
         .smoothness = t->smoothness,
         .convexity = t->convexity,
     };

@@ -22,7 +22,6 @@ typedef struct {
     int searches;        /* trial_start improves the automatic parameters, as a node does */
     double diagonal_max; /* of p2pi_problem_diagonal */
     p2p_batch batch;
-    p2pi_storage storage;
     const char *aggregator, *channel;
     lockstep swarm;
 } trial;

@@ -2,7 +2,6 @@
 
 Suite *spellings_suite(void);
 Suite *swarm_suite(void);
-Suite *zstd_payload_suite(void);
 Suite *termination_suite(void);
 Suite *tree_suite(void);
 Suite *link_state_suite(void);
@@ -29,41 +28,20 @@ Suite *recovery_suite(void);
 Suite *members_suite(void);
 Suite *pace_suite(void);
 Suite *patience_suite(void);
-Suite *double_sessions_suite(void);
 
 int
 main(void)
 {
     Suite *suites[] = {
-        optimality_suite(),
-        overhead_suite(),
-        column_statistics_suite(),
-        swarm_suite(),
-        spellings_suite(),
-        zstd_payload_suite(),
-        termination_suite(),
-        tree_suite(),
-        link_state_suite(),
-        byzantine_suite(),
-        sim_suite(),
-        resync_suite(),
-        short_faults_suite(),
-        broken_links_suite(),
-        checkpoint_suite(),
-        granularity_suite(),
-        churn_suite(),
-        deadline_suite(),
-        drive_suite(),
-        locale_suite(),
-        events_suite(),
-        recovery_suite(),
-        double_sessions_suite(),
-        requests_suite(),
-        control_suite(),
-        endings_suite(),
-        members_suite(),
-        robust_columns_suite(),
-        pace_suite(),
+        optimality_suite(),   overhead_suite(),       column_statistics_suite(),
+        swarm_suite(),        spellings_suite(),      termination_suite(),
+        tree_suite(),         link_state_suite(),     byzantine_suite(),
+        sim_suite(),          resync_suite(),         short_faults_suite(),
+        broken_links_suite(), checkpoint_suite(),     granularity_suite(),
+        churn_suite(),        deadline_suite(),       drive_suite(),
+        locale_suite(),       events_suite(),         recovery_suite(),
+        requests_suite(),     control_suite(),        endings_suite(),
+        members_suite(),      robust_columns_suite(), pace_suite(),
         patience_suite(),
     };
 

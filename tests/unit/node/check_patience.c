@@ -407,20 +407,6 @@ START_TEST(a_request_stops_all_nodes)
 }
 END_TEST
 
-/* The nodes apply it in different rounds. With different gains, the dual vectors of an edge would no longer cancel. */
-START_TEST(a_changed_step_size_keeps_the_method_exact)
-{
-    describe(6, KEYS("patience=auto", "rounds=1500"));
-    start_with_a_slow_node();
-    run_until(0.8);
-    ck_ok(p2pi_machine_set(machine(0), "step", "0.25"));
-    run_until(INFINITY);
-    expect_optimum(1e-9);
-    for (size_t i = 0; i < 6; i++)
-        ck_assert_ptr_nonnull(strstr(p2pi_engine_parameters(machine(i)->engine), "step=0.25"));
-}
-END_TEST
-
 /* The checkpoints are written while exchanges are open, and far from the optimum. */
 START_TEST(a_swarm_resumes_from_its_checkpoints)
 {
@@ -450,8 +436,7 @@ START_TEST(settings_that_need_common_rounds_are_refused)
                                               { "the method", "method=gd", "topology=star" },
                                               { "robust aggregator", "aggregator=trimmed-mean:f=1",
                                                 "topology=complete" },
-                                              { "restart", "method=cold-vi" },
-                                              { "state full", "state=sum" } };
+                                              { "restart", "method=cold-vi" } };
 
     describe(4, KEYS("patience=10ms", refused[_i][1], refused[_i][2]));
     ck_fails(p2pi_sim_run_new(&run, &config, &even, quadratic_of, NULL), P2P_ENOTSUP, refused[_i][0]);
@@ -586,9 +571,8 @@ patience_suite(void)
     tcase_add_loop_test(tc, all_nodes_end_after_the_last_round, 0, 4);
     tcase_add_test(tc, a_neighbour_that_has_finished_does_not_time_out);
     tcase_add_loop_test(tc, a_request_stops_all_nodes, 0, 6);
-    tcase_add_test(tc, a_changed_step_size_keeps_the_method_exact);
     tcase_add_loop_test(tc, a_swarm_resumes_from_its_checkpoints, 0, COUNT(methods));
-    tcase_add_loop_test(tc, settings_that_need_common_rounds_are_refused, 0, 5);
+    tcase_add_loop_test(tc, settings_that_need_common_rounds_are_refused, 0, 4);
     suite_add_tcase(suite, tc);
     tcase_set_timeout(drawn, 300);
     tcase_add_checked_fixture(drawn, NULL, teardown);

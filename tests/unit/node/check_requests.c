@@ -1,4 +1,4 @@
-/* The first model of a node, changed options, means and kept data: in the simulator and on sockets. */
+/* The first model of a node, means and kept data: in the simulator and on sockets. */
 #include "swarms.h"
 
 #include "node/protocol/components.h"
@@ -140,12 +140,6 @@ clean_up(void)
     p2p_swarm_destroy(&swarm);
 }
 
-static int
-has_step(size_t rank, const char *text)
-{
-    return strstr(p2pi_engine_parameters(node(rank)->engine), text) != NULL;
-}
-
 /* ---- models */
 
 START_TEST(different_starts_become_one)
@@ -185,7 +179,7 @@ START_TEST(consensus_keeps_the_starts)
 }
 END_TEST
 
-START_TEST(a_restarted_node_gets_model_data_and_options)
+START_TEST(a_restarted_node_gets_model_and_data)
 {
     char kept[8] = "";
 
@@ -193,7 +187,6 @@ START_TEST(a_restarted_node_gets_model_data_and_options)
     for (size_t i = 0; i < N; i++) {
         until(i, 20);
         ck_ok(p2pi_machine_keep(node(i), i == 0 && _i == TOLERANT ? "false" : "state", 6));
-        ck_ok(p2pi_machine_set(node(i), "step", "0.0625"));
     }
     until(0, 600);
     restart(3);
@@ -202,7 +195,6 @@ START_TEST(a_restarted_node_gets_model_data_and_options)
     ck_assert_double_eq_tol(first[3], 100, 1);
     ck_assert_uint_eq(p2pi_machine_kept(node(3), kept, 3), 6);
     ck_assert_str_eq(kept, "sta");
-    ck_assert(has_step(3, "step=0.0625"));
 }
 END_TEST
 
@@ -222,95 +214,42 @@ START_TEST(a_false_model_is_not_taken)
 }
 END_TEST
 
-/* ---- options */
+/* ---- requests */
 
-static unsigned
-round_of_change(size_t rank, const char *value)
-{
-    char line[64];
-
-    snprintf(line, sizeof line, "node %zu: option step is %s from round ", rank, value);
-    ck_log(&out, line);
-    return (unsigned)atoi(strstr(out.log, line) + strlen(line));
-}
-
-START_TEST(an_option_changes_in_the_same_round)
-{
-    begin(kinds[_i]);
-    for (unsigned k = 1; k < N; k++) {
-        char value[16];
-
-        snprintf(value, sizeof value, "0.0%u", k);
-        ck_ok(p2pi_machine_set(node(k), "step", value));
-        until(0, 20 + 50 * k);
-        for (size_t i = 0; i < N; i++)
-            ck_assert(has_step(i, value) && round_of_change(i, value) == round_of_change(0, value));
-    }
-}
-END_TEST
-
-START_TEST(an_option_needs_confirmations)
-{
-    begin(KEYS(ROBUST));
-    ck_ok(p2pi_machine_set(node(0), "step", "0.0125"));
-    until(0, 200);
-    for (size_t i = 0; i < N; i++)
-        ck_assert_int_eq(has_step(i, "step=0.0125"), i == 0);
-    for (size_t i = 0; i < 2; i++) {
-        until(i, 200);
-        ck_ok(p2pi_machine_set(node(i), "step", "0.025"));
-    }
-    until(0, 220);
-    for (size_t i = 0; i < N; i++)
-        ck_assert_uint_eq(round_of_change(i, "0.025"), round_of_change(0, "0.025"));
-}
-END_TEST
-
-/* Requests in every round exceed the rate limit for unneeded messages, and conflict with each other. */
+/* Requests in every round exceed the rate limit for unneeded messages. */
 START_TEST(requests_in_every_round_are_no_offence)
 {
     begin(kinds[0]);
     for (uint32_t round = 21; round < 3000; round++) {
-        for (size_t i = 0; i < N; i++) {
-            p2pi_machine_set(node(i), "step", i % 2 ? "0.01" : "0.02");
+        for (size_t i = 0; i < N; i++)
             p2pi_machine_mean(node(i), &(double){ 1 }, 1);
-        }
         until(0, round);
     }
     until(0, 3020);
-    for (size_t i = 0; i < N; i++) {
+    for (size_t i = 0; i < N; i++)
         ck_assert_uint_eq(p2pi_quarantine_intake(node(i)->quarantine, P2PI_NOBODY).invalid, 0);
-        ck_assert(has_step(i, has_step(0, "step=0.01") ? "step=0.01" : "step=0.02"));
-    }
 }
 END_TEST
 
 START_TEST(invalid_requests_are_refused)
 {
-    static const uint8_t negative[72] = { [8] = 's', 't', 'e', 'p', [32] = '-', '1' },
-                         no_node[20] = { N, [4] = 1, [8] = 1 };
+    static const uint8_t no_node[20] = { N, [4] = 1, [8] = 1 };
 
     describe(N, kinds[0]);
     open_run();
-    ck_assert_int_eq(p2pi_machine_set(node(0), "step", "0.1"), P2P_ETIMEDOUT);
     until(0, 5);
-    ck_assert_int_eq(p2pi_machine_set(node(0), "step", "-1"), P2P_EINVAL);
-    ck_assert_int_eq(p2pi_machine_set(node(0), "colour", "red"), P2P_EINVAL);
     ck_assert_int_eq(p2pi_machine_keep(node(0), "", 1 << 20), P2P_EINVAL);
     ck_assert_int_eq(p2pi_machine_mean(node(0), &(double){ NAN }, 1), P2P_EINVAL);
     ck_assert_int_eq(p2pi_machine_mean(node(0), starts, P2P_MEAN_MAX + 1), P2P_EINVAL);
-    p2pi_outbox_control(node(0)->outbox, 0, P2PI_SET, 5, negative, sizeof negative);
     p2pi_outbox_control(node(0)->outbox, 0, P2PI_MEAN, 5, no_node, sizeof no_node);
     until(0, 20);
-    ck_assert_uint_eq(p2pi_quarantine_intake(node(1)->quarantine, P2PI_NOBODY).invalid, 2);
+    ck_assert_uint_eq(p2pi_quarantine_intake(node(1)->quarantine, P2PI_NOBODY).invalid, 1);
 }
 END_TEST
 
-/* The checkpoint is written while the second change is pending. */
-START_TEST(checkpoints_have_options_and_data)
+START_TEST(checkpoints_have_the_kept_data)
 {
     char folder[] = "/tmp/p2popt-requests-XXXXXX", text[64];
-    unsigned round;
     double x;
 
     describe(N, kinds[0]);
@@ -319,18 +258,13 @@ START_TEST(checkpoints_have_options_and_data)
     open_run();
     until(0, 2);
     ck_ok(p2pi_machine_keep(node(1), "state", 6));
-    ck_ok(p2pi_machine_set(node(0), "step", "0.01"));
-    until(0, 18);
-    ck_ok(p2pi_machine_set(node(0), "step", "0.02"));
     until(3, 35);
-    round = round_of_change(3, "0.02");
     x = p2p_vec_get(p2pi_machine_solution(node(3)), 0);
     p2pi_sim_run_destroy(&run);
     out.log[0] = '\0';
     config.resume = P2P_RESUME;
     open_run();
     until(3, 35);
-    ck_assert_uint_eq(round_of_change(3, "0.02"), round);
     ck_assert_double_eq(p2p_vec_get(p2pi_machine_solution(node(3)), 0), x);
     ck_assert_uint_eq(p2pi_machine_kept(node(0), NULL, 0), 0);
     ck_assert_uint_eq(p2pi_machine_kept(node(1), text, sizeof text), 6);
@@ -456,7 +390,7 @@ START_TEST(all_of_it_works_on_sockets)
     static char data[65536], back[sizeof data];
     double values[3] = { 1, 2, 6 };
 
-    describe(0, KEYS(_i ? "method=cold:step=0.01" : "method=gt:step=0.01", _i ? "patience=auto" : "patience=never",
+    describe(0, KEYS(_i ? "method=cold:step=0.125" : "method=gt:step=0.125", _i ? "patience=auto" : "patience=never",
                      "topology=path", "security=none"));
     ck_ok(p2p_swarm_set(swarm, "rounds", "100000000"));
     for (size_t i = 0; i < 3; i++) {
@@ -475,8 +409,7 @@ START_TEST(all_of_it_works_on_sockets)
         ck_assert_double_eq(values[i], 3);
     }
     ck_ok(p2p_node_keep(nodes[1], data, sizeof data));
-    ck_ok(p2p_node_set(nodes[0], "step", "0.125"));
-    while (strstr(out.log, "node 2: option step is 0.125") == NULL || events[2].round < 200)
+    while (events[2].round < 200)
         step_nodes();
     ck_assert_double_gt(first[2], 0);
     p2p_node_suspend(nodes[2]);
@@ -484,7 +417,7 @@ START_TEST(all_of_it_works_on_sockets)
     out.log[0] = '\0';
     first[2] = NAN;
     open_node(2);
-    while (strstr(out.log, "node 2: option step is 0.125") == NULL)
+    while (isnan(first[2]))
         step_nodes();
     ck_assert_double_gt(first[2], 50);
     ck_assert_uint_eq(p2p_node_kept(nodes[2], back, sizeof back), sizeof data);
@@ -506,13 +439,11 @@ requests_suite(void)
     tcase_add_loop_test(tc, different_starts_become_one, 0, KINDS + 1);
     tcase_add_test(tc, one_node_cannot_choose_the_start);
     tcase_add_test(tc, consensus_keeps_the_starts);
-    tcase_add_loop_test(tc, a_restarted_node_gets_model_data_and_options, 0, KINDS);
+    tcase_add_loop_test(tc, a_restarted_node_gets_model_and_data, 0, KINDS);
     tcase_add_loop_test(tc, a_false_model_is_not_taken, 0, 2);
-    tcase_add_loop_test(tc, an_option_changes_in_the_same_round, 0, TOLERANT);
-    tcase_add_test(tc, an_option_needs_confirmations);
     tcase_add_test(tc, requests_in_every_round_are_no_offence);
     tcase_add_test(tc, invalid_requests_are_refused);
-    tcase_add_test(tc, checkpoints_have_options_and_data);
+    tcase_add_test(tc, checkpoints_have_the_kept_data);
     tcase_add_loop_test(tc, means_reach_all_nodes, 0, KINDS);
     tcase_add_test(tc, a_mean_does_not_wait_for_one_silent_node);
     tcase_add_test(tc, a_mean_of_too_few_nodes_ends_with_a_warning);

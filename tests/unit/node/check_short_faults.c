@@ -72,19 +72,18 @@ converge(void)
 }
 
 static const struct {
-    const char *method, *compressor, *state;
+    const char *method, *compressor;
 } methods[] = {
-    { "method=cold", "compressor=qinf:bits=2", "state=auto" }, { "method=acold", "compressor=auto", "state=auto" },
-    { "method=lead", "compressor=qinf:bits=4", "state=auto" }, { "method=nids", "compressor=auto", "state=auto" },
-    { "method=extra", "compressor=auto", "state=auto" },       { "method=gt", "compressor=auto", "state=auto" },
-    { "method=cold", "compressor=qinf:bits=4", "state=f16" },
+    { "method=cold", "compressor=qinf:bits=2" }, { "method=acold", "compressor=auto" },
+    { "method=lead", "compressor=qinf:bits=4" }, { "method=nids", "compressor=auto" },
+    { "method=extra", "compressor=auto" },       { "method=gt", "compressor=auto" },
 };
 enum { METHODS = sizeof methods / sizeof *methods };
 
 static void
 begin_method(int i, p2p_sim_links links)
 {
-    begin(links, KEYS(methods[i].method, methods[i].compressor, methods[i].state, "rounds=100000"));
+    begin(links, KEYS(methods[i].method, methods[i].compressor, "rounds=100000"));
 }
 
 /* With one way, the ends stop in different rounds. */
@@ -205,7 +204,7 @@ short_faults_suite(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_loop_test(tc, a_flapping_link_leaves_the_optimum, 0, 2 * METHODS);
-    tcase_add_loop_test(tc, restarts_without_checkpoints_leave_the_optimum, 0, METHODS - 1);
+    tcase_add_loop_test(tc, restarts_without_checkpoints_leave_the_optimum, 0, METHODS);
     tcase_add_test(tc, a_restarted_node_keeps_its_momentum);
     tcase_add_loop_test(tc, a_long_absence_ends_the_hold, 0, 2);
     tcase_add_loop_test(tc, only_a_final_bye_ends_the_hold_at_once, 0, 2);

@@ -24,9 +24,7 @@ check_node_SOURCES = \
 	%D%/check_requests.c \
 	%D%/check_resync.c \
 	%D%/check_robust_columns.c \
-	%D%/check_double_sessions.c \
 	%D%/check_short_faults.c %D%/check_sim.c \
-	%D%/check_zstd_payload.c \
 	%D%/check_termination.c %D%/check_tree.c \
 	%D%/check_spellings.c %D%/check_swarm.c \
 	%D%/post_office.c \

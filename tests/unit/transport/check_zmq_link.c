@@ -31,8 +31,7 @@ typedef struct {
     char endpoint[64];
     int fd;
     p2p_identity identity;
-    unsigned up, down, refused, impostor, removed, replaced, noticed, admitted, got;
-    unsigned due; /* removed and replaced when admitted is called */
+    unsigned up, down, refused, impostor, removed, replaced, noticed, got;
     uint32_t sender, digest;
     char text[64]; /* last message */
     size_t len;
@@ -95,16 +94,6 @@ noticed(void *user, const char *line)
     snprintf(p->notice, sizeof p->notice, "%s", line);
 }
 
-/* The events of the affected neighbours come before this call. */
-static void
-admitted(void *user)
-{
-    party *p = user;
-
-    p->admitted++;
-    ck_assert_uint_eq(p->removed + p->replaced, p->due);
-}
-
 /* A listening socket on a free port. */
 static void
 listen_on(party *p)
@@ -135,7 +124,7 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .members = members,
         .message_bound = bound,
         .linger = linger,
-        .client = { p, arrived, changed, noticed, admitted, NULL, secure },
+        .client = { p, arrived, changed, noticed, NULL, secure },
     };
 
     snprintf(peer.endpoint, sizeof peer.endpoint, "%s", other->endpoint);
@@ -293,7 +282,6 @@ START_TEST(members_change)
     members[0] = (p2pi_zmq_member){ 7, a.identity.public_key };
     members[1] = (p2pi_zmq_member){ 9, b.identity.public_key };
     wait_for(a.up && b.up);
-    a.due = 1;
     ck_ok(p2pi_zmq_admit(a.link, 1, members));
     wait_for(a.removed == 1);
     ck_assert_int_eq(send_text(&a, "hello", 100), 0);
@@ -303,13 +291,12 @@ START_TEST(members_change)
     /* The same key means the same node. Another key means a new node with this rank. */
     a.up = b.up = 0;
     ck_ok(p2pi_zmq_admit(a.link, 2, members));
-    wait_for(a.admitted == 2 && a.up && b.up);
+    wait_for(a.up && b.up);
     ck_assert_int_eq(send_text(&b, "back again", 100), 1);
     wait_for(a.got == 1);
     ck_assert_uint_eq(a.sender, 9);
     ck_ok(p2p_identity_new(&other));
     members[1].public_key = other.public_key;
-    a.due = 2;
     ck_ok(p2pi_zmq_admit(a.link, 2, members));
     wait_for(a.replaced == 1);
     close_both();

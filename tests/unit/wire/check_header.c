@@ -81,7 +81,7 @@ START_TEST(bad_headers_are_refused)
         const char *message;
     } bad[] = {
         { 0, 'X', "does not begin" },    { 4, 3, "protocol 3" },     { 5, 0, "kind 0" },
-        { 5, P2PI_KIND_END, "kind" },    { 6, 2, "element type 2" }, { 7, 4, "flags 0x4" },
+        { 5, P2PI_KIND_END, "kind" },    { 6, 2, "element type 2" }, { 7, 2, "flags 0x2" },
         { 48, 4, "payload of 4 bytes" }, { 51, 0xff, "payload of" },
     };
     uint8_t bytes[P2PI_HEADER_BYTES + 3] = { 0 };
@@ -287,7 +287,7 @@ START_TEST(a_short_header_is_read_correctly_or_refused)
         ck_assert_int_eq(reads_short(bytes, len, sample.session, lag, &h), lag >= -128 && lag < 128);
     ck_assert(reads_short(bytes, len, sample.session, 100, &h));
     ck_assert(h.round == sample.round && h.sequence == sample.sequence && h.sender == 7 && h.payload == 3);
-    ck_assert(h.hop == 1 && h.doublings == 5 && h.number == 2 && h.flags == sample.flags);
+    ck_assert(h.hop == 1 && h.doublings == 5 && h.number == 2 && h.flags == 0);
     ck_assert(h.end_count == 9 && h.stop == P2PI_NEVER);
     ck_assert(!reads_short(bytes, len, sample.session + 1, 0, &h));
     for (size_t cut = 0; cut < len; cut++)
@@ -307,7 +307,6 @@ START_TEST(a_short_control_header_needs_only_the_session)
     size_t len;
 
     sent.kind = P2PI_HEARTBEAT;
-    sent.flags = 0;
     sent.stop = 0;
     len = p2pi_short_header_write(&sent, bytes) + sent.payload;
     ck_assert(reads_short(bytes, len, sent.session, 100000, &h));
@@ -324,7 +323,7 @@ START_TEST(a_short_control_header_needs_only_the_session)
 }
 END_TEST
 
-START_TEST(a_short_header_has_6_to_42_bytes)
+START_TEST(a_short_header_has_6_to_41_bytes)
 {
     const p2pi_header usual = { .kind = P2PI_DATA, .sender = 127, .round = 1000, .payload = 19, .stop = P2PI_NEVER };
     const p2pi_header longest = { .kind = P2PI_CHECK,
@@ -340,8 +339,8 @@ START_TEST(a_short_header_has_6_to_42_bytes)
     p2pi_header h;
 
     ck_assert_uint_eq(p2pi_short_header_write(&usual, bytes), 6);
-    ck_assert_uint_eq(p2pi_short_header_write(&longest, bytes), sizeof bytes - 1); /* it has no flags */
-    ck_ok(p2pi_short_header_read(&h, bytes, sizeof bytes - 1));
+    ck_assert_uint_eq(p2pi_short_header_write(&longest, bytes), sizeof bytes);
+    ck_ok(p2pi_short_header_read(&h, bytes, sizeof bytes));
     ck_assert(h.sender == UINT32_MAX && h.number == 65535 && h.sequence == UINT64_MAX && h.stop == P2PI_NEVER - 1);
     ck_assert(p2pi_short_header_fits(&usual, 999) && !p2pi_short_header_fits(&usual, 900));
     ck_assert(!p2pi_short_header_fits(&usual, P2PI_NEVER) && p2pi_short_header_fits(&sample, sample.round));
@@ -370,7 +369,7 @@ header_suite(void)
     tcase_add_test(tc, edges_are_checked);
     tcase_add_test(tc, a_short_header_is_read_correctly_or_refused);
     tcase_add_test(tc, a_short_control_header_needs_only_the_session);
-    tcase_add_test(tc, a_short_header_has_6_to_42_bytes);
+    tcase_add_test(tc, a_short_header_has_6_to_41_bytes);
     suite_add_tcase(suite, tc);
     return suite;
 }
