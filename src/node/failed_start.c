@@ -13,7 +13,7 @@ enum { TICK = 20 /* milliseconds */, LONGEST = 2 * P2PI_HELLO_MAX /* bytes of a 
 typedef struct {
     p2pi_node_state node;
     p2pi_outbox *outbox;
-    p2pi_withdrawals *withdrawals;
+    p2pi_notices *notices;
 } messenger;
 
 static void
@@ -23,11 +23,11 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
     p2pi_node_message message = { .packet = packet };
     const p2pi_header *h = &message.header;
 
-    if (p2pi_header_read(&message.header, packet->bytes, packet->len) == P2P_OK && h->kind == P2PI_WITHDRAWAL &&
+    if (p2pi_header_read(&message.header, packet->bytes, packet->len) == P2P_OK && h->kind == P2PI_NOTICE &&
         (sender == P2PI_SENDER_UNKNOWN || sender == h->sender) &&
         (message.from = p2pi_neighbour_of(&self->node, h->sender)) != P2PI_NOBODY) {
         message.payload = packet->bytes + P2PI_HEADER_BYTES;
-        p2pi_withdrawals_take(self->withdrawals, &message, &(p2pi_cause){ P2PI_NO_CAUSE });
+        p2pi_notices_take(self->notices, &message, &(p2pi_notice){ 0 });
     }
     p2pi_packet_release(&self->node, &message.packet);
 }
@@ -65,12 +65,30 @@ open_link(messenger *self, p2p_node_config config)
 static void
 announce(messenger *self, p2pi_cause cause)
 {
-    for (self->node.now = p2pi_clock(); !p2pi_withdrawals_announce(self->withdrawals, cause);
-         self->node.now = p2pi_clock()) {
+    self->node.now = p2pi_clock();
+    p2pi_notices_withdraw(self->notices, cause);
+    while (!p2pi_notices_has_withdrawn(self->notices)) {
         p2pi_zmq_receive(self->node.link, TICK);
         p2pi_zmq_attend(self->node.link);
+        self->node.now = p2pi_clock();
+        p2pi_notices_review(self->notices);
     }
     p2pi_zmq_linger(self->node.link, 0.1); /* for the replies to neighbours that withdraw too */
+}
+
+/* The node has no handshakes, so its sessions and edges stay empty. */
+static bool
+make_components(messenger *self)
+{
+    p2pi_node_state *node = &self->node;
+
+    if (p2pi_arena_new(&node->arena) != P2P_OK)
+        return false;
+    node->sessions = p2pi_arena_array(node->arena, node->near.degree, sizeof *node->sessions);
+    node->edges = p2pi_arena_array(node->arena, node->near.degree, sizeof *node->edges);
+    self->outbox = p2pi_outbox_new(node);
+    self->notices = p2pi_notices_new(node, self->outbox, NULL, NULL);
+    return node->sessions != NULL && node->edges != NULL && self->outbox != NULL && self->notices != NULL;
 }
 
 void
@@ -81,12 +99,10 @@ p2pi_failed_start_announce(const p2p_node_config *config, p2pi_cause cause)
                                  .layout = config->swarm->layout,
                                  .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
                                  .rank = (uint32_t)config->rank,
+                                 .phase = P2PI_WITHDRAWING,
                                  .session = 1 + randombytes_uniform(UINT32_MAX) } };
 
-    if (self.node.near.degree > 0 && p2pi_arena_new(&self.node.arena) == P2P_OK &&
-        (self.outbox = p2pi_outbox_new(&self.node)) != NULL &&
-        (self.withdrawals = p2pi_withdrawals_new(&self.node, self.outbox)) != NULL &&
-        open_link(&self, *config) == P2P_OK)
+    if (self.node.near.degree > 0 && make_components(&self) && open_link(&self, *config) == P2P_OK)
         announce(&self, cause);
     p2pi_outbox_free(self.outbox);
     p2pi_zmq_close(&self.node.link);

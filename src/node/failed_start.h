@@ -1,8 +1,8 @@
-/* A node that cannot be made opens a link only to withdraw (node/membership/withdrawals.h). */
+/* A node that cannot be made opens a link only to withdraw (node/membership/notices.h). */
 #ifndef P2PI_FAILED_START_H
 #define P2PI_FAILED_START_H
 
-#include "node/membership/withdrawals.h"
+#include "node/membership/notices.h"
 
 /**
  * Wait until the neighbours know the cause, for up to 10 s. The endpoints and keys of the config must be valid, and its

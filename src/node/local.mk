@@ -19,7 +19,6 @@ libcore_la_SOURCES += \
 	%D%/agreement/optimality.c %D%/agreement/optimality.h \
 	%D%/agreement/roster.c %D%/agreement/roster.h \
 	%D%/agreement/start_values.c %D%/agreement/start_values.h \
-	%D%/agreement/stop_notice.c %D%/agreement/stop_notice.h \
 	%D%/agreement/sum_history.c %D%/agreement/sum_history.h \
 	%D%/agreement/summary.h \
 	%D%/agreement/sums.c %D%/agreement/sums.h \
@@ -47,10 +46,10 @@ libcore_la_SOURCES += \
 	%D%/membership/link_state.c %D%/membership/link_state.h \
 	%D%/membership/link_state_quorum.c %D%/membership/link_state_quorum.h \
 	%D%/membership/members.c %D%/membership/members.h \
-	%D%/membership/missing.c %D%/membership/missing.h \
+	%D%/membership/notice_queue.c %D%/membership/notice_queue.h \
+	%D%/membership/notices.c %D%/membership/notices.h \
 	%D%/membership/quarantine.c %D%/membership/quarantine.h \
 	%D%/membership/readmission.c %D%/membership/readmission.h \
-	%D%/membership/withdrawals.c %D%/membership/withdrawals.h \
 	%D%/membership/redial.c %D%/membership/redial.h \
 	%D%/membership/round_skip.c %D%/membership/round_skip.h \
 	%D%/protocol/arrivals.c \

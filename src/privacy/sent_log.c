@@ -115,7 +115,7 @@ static int
 may_depend_on_rows(p2pi_kind kind)
 {
     return kind != P2PI_HELLO && kind != P2PI_WELCOME && kind != P2PI_REFUSE && kind != P2PI_BYE &&
-           kind != P2PI_HEARTBEAT && kind != P2PI_HEALTH && kind != P2PI_WITHDRAWAL;
+           kind != P2PI_HEARTBEAT && kind != P2PI_HEALTH && kind != P2PI_NOTICE;
 }
 
 /* rest: the last members of the object. Returns 0 after an error. */
@@ -147,7 +147,7 @@ p2pi_sent_log_announce(p2pi_sent_log *self, size_t receiver, const uint8_t *mess
         return 1;
     t->is_announced = write_line(self, "first", receiver, kind,
                                  may_depend_on_rows(kind) ? "\"from_rows\":true" : "\"from_rows\":false");
-    return t->is_announced || kind == P2PI_BYE || kind == P2PI_WITHDRAWAL;
+    return t->is_announced || kind == P2PI_BYE || kind == P2PI_NOTICE;
 }
 
 void

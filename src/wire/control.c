@@ -221,7 +221,7 @@ p2pi_refusal_read(const uint8_t *bytes, size_t len, p2pi_refusal *out)
 }
 
 size_t
-p2pi_notice_write(uint8_t *out, const p2pi_notice *notice)
+p2pi_edge_message_write(uint8_t *out, const p2pi_edge_message *notice)
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
@@ -231,13 +231,13 @@ p2pi_notice_write(uint8_t *out, const p2pi_notice *notice)
 }
 
 p2p_status
-p2pi_notice_read(const uint8_t *bytes, size_t len, p2pi_notice *out)
+p2pi_edge_message_read(const uint8_t *bytes, size_t len, p2pi_edge_message *out)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
     out->session = (uint32_t)p2pi_read_uint(&r, 4);
     out->attempt = (uint16_t)p2pi_read_uint(&r, 2);
-    return read_reason(&r, "notice", out->reason);
+    return read_reason(&r, "message about an edge", out->reason);
 }
 
 size_t
@@ -343,47 +343,74 @@ p2pi_edge_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_edge *out)
     return finished(&r, "edge");
 }
 
+p2pi_cause
+p2pi_cause_of(p2p_status status)
+{
+    switch (status) {
+    case P2P_EIO:
+        return P2PI_CAUSE_FILE;
+    case P2P_EPARSE:
+        return P2PI_CAUSE_CONTENT;
+    case P2P_EREFUSED:
+        return P2PI_CAUSE_MISMATCH;
+    case P2P_ENOMEM:
+        return P2PI_CAUSE_MEMORY;
+    default:
+        return P2PI_CAUSE_OTHER;
+    }
+}
+
+const char *
+p2pi_cause_text(p2pi_cause cause)
+{
+    static const char *const texts[P2PI_CAUSES] = {
+        [P2PI_NO_CAUSE] = "",
+        [P2PI_CAUSE_OTHER] = "it has failed; its own error has the details",
+        [P2PI_CAUSE_INTERRUPT] = "it was interrupted",
+        [P2PI_CAUSE_CONSENT] = "the run needs the consent of its operator",
+        [P2PI_CAUSE_CHANGED_TABLE] = "its table has changed, and its operator must decide",
+        [P2PI_CAUSE_CONTENT] = "its table cannot be read, or another file is invalid; its own error has the details",
+        [P2PI_CAUSE_FILE] = "it cannot use a file or a port, and its disk may be full",
+        [P2PI_CAUSE_MISMATCH] = "its table, its checkpoint or its settings do not fit the run",
+        [P2PI_CAUSE_MEMORY] = "it has too little memory",
+    };
+
+    return texts[cause];
+}
+
 size_t
-p2pi_rank_write(uint8_t *out, uint32_t rank)
+p2pi_notice_write(uint8_t *out, const p2pi_notice *notice)
 {
     p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
 
-    p2pi_write_uint(&w, rank, 4);
+    p2pi_write_uint(&w, notice->rank, 4);
+    p2pi_write_uint(&w, notice->topic, 1);
+    p2pi_write_uint(&w, notice->cause, 1);
+    if (notice->is_acknowledgement)
+        p2pi_write_uint(&w, notice->session, 4);
     return (size_t)(w.at - out);
 }
 
 p2p_status
-p2pi_rank_read(const uint8_t *bytes, size_t len, size_t nodes, uint32_t *rank)
+p2pi_notice_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_notice *out)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
+    const uint32_t rank = (uint32_t)p2pi_read_uint(&r, 4);
+    const unsigned topic = (unsigned)p2pi_read_uint(&r, 1);
+    const unsigned cause = (unsigned)p2pi_read_uint(&r, 1);
 
-    *rank = (uint32_t)p2pi_read_uint(&r, 4);
-    if (*rank >= nodes)
-        return p2p_fail(P2P_EPROTO, "notice of node %u: expected 0 to %zu", *rank, nodes - 1);
-    return finished(&r, "notice of a node");
-}
-
-size_t
-p2pi_withdrawal_write(uint8_t *out, p2pi_withdrawal withdrawal)
-{
-    p2pi_writer w = p2pi_writer_of(out, P2PI_CONTROL_MAX);
-
-    p2pi_write_uint(&w, withdrawal.rank, 4);
-    p2pi_write_uint(&w, withdrawal.cause, 1);
-    return (size_t)(w.at - out);
-}
-
-p2p_status
-p2pi_withdrawal_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_withdrawal *out)
-{
-    p2pi_reader r = p2pi_reader_of(bytes, len);
-    const uint32_t rank = (uint32_t)p2pi_read_uint(&r, 4), cause = (uint32_t)p2pi_read_uint(&r, 1);
-
-    if (rank >= nodes || cause >= P2PI_CAUSES)
-        return p2p_fail(P2P_EPROTO, "withdrawal of node %u with cause %u: expected 0 to %zu, and 0 to %d", rank,
-                        cause, nodes - 1, P2PI_CAUSES - 1);
-    *out = (p2pi_withdrawal){ rank, (p2pi_cause)cause };
-    return finished(&r, "withdrawal");
+    if (rank >= nodes)
+        return p2p_fail(P2P_EPROTO, "notice of node %u: expected 0 to %zu", rank, nodes - 1);
+    if (topic >= P2PI_TOPICS)
+        return p2p_fail(P2P_EPROTO, "notice with topic %u: expected 0 to %d", topic, P2PI_TOPICS - 1);
+    if (cause >= P2PI_CAUSES || (cause != P2PI_NO_CAUSE) != (topic == P2PI_TOPIC_WITHDRAWAL))
+        return p2p_fail(P2P_EPROTO, "notice with cause %u: expected 1 to %d in a withdrawal, and otherwise 0", cause,
+                        P2PI_CAUSES - 1);
+    *out = (p2pi_notice){ .topic = (p2pi_topic)topic, .rank = rank, .cause = (p2pi_cause)cause };
+    out->is_acknowledgement = p2pi_reader_left(&r) > 0;
+    if (out->is_acknowledgement)
+        out->session = (uint32_t)p2pi_read_uint(&r, 4);
+    return finished(&r, "notice");
 }
 
 size_t

@@ -3,6 +3,7 @@
 #define P2PI_CONTROL_H
 
 #include <p2popt/status.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -81,10 +82,10 @@ typedef struct {
     uint32_t session; /* of the receiver */
     uint16_t attempt; /* number of the attempt to restore the edge */
     char reason[P2PI_REASON_MAX + 1];
-} p2pi_notice;
+} p2pi_edge_message;
 
-size_t p2pi_notice_write(uint8_t *out, const p2pi_notice *notice);
-p2p_status p2pi_notice_read(const uint8_t *bytes, size_t len, p2pi_notice *out);
+size_t p2pi_edge_message_write(uint8_t *out, const p2pi_edge_message *notice);
+p2p_status p2pi_edge_message_read(const uint8_t *bytes, size_t len, p2pi_edge_message *out);
 
 /** BYE. */
 typedef struct {
@@ -99,7 +100,7 @@ p2p_status p2pi_bye_read(const uint8_t *bytes, size_t len, p2pi_bye *out);
 /** The start of a STATE. The state of the engine follows it. */
 typedef struct {
     uint32_t session; /* of the receiver */
-    uint16_t attempt; /* as in a notice */
+    uint16_t attempt; /* as in DROPPED */
     int leads;        /* 1: the state of a leader, over a live edge. 0: it restores the edge */
 } p2pi_state_prefix;
 
@@ -130,10 +131,6 @@ typedef struct {
 size_t p2pi_edge_write(uint8_t *out, const p2pi_edge *edge);
 p2p_status p2pi_edge_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_edge *out);
 
-/** MISSING, STOP: the rank of a node. */
-size_t p2pi_rank_write(uint8_t *out, uint32_t rank);
-p2p_status p2pi_rank_read(const uint8_t *bytes, size_t len, size_t nodes, uint32_t *rank);
-
 /** The reason for which a node does not take part. A cause has a fixed text, so it reveals no data. */
 typedef enum {
     P2PI_NO_CAUSE,
@@ -148,14 +145,24 @@ typedef enum {
     P2PI_CAUSES
 } p2pi_cause;
 
-/** WITHDRAWAL. Without a cause, it confirms the withdrawal of its receiver. */
-typedef struct {
-    uint32_t rank;
-    p2pi_cause cause;
-} p2pi_withdrawal;
+/** The cause of an error about which only the status is known. */
+p2pi_cause p2pi_cause_of(p2p_status status);
+/** A sentence about another node, such as "it was interrupted". */
+const char *p2pi_cause_text(p2pi_cause cause);
 
-size_t p2pi_withdrawal_write(uint8_t *out, p2pi_withdrawal withdrawal);
-p2p_status p2pi_withdrawal_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_withdrawal *out);
+typedef enum { P2PI_TOPIC_STOP, P2PI_TOPIC_MISSING, P2PI_TOPIC_WITHDRAWAL, P2PI_TOPICS } p2pi_topic;
+
+/** NOTICE: rank (4 bytes), topic (1), cause (1). An acknowledgement repeats these bytes, and adds the session (4). */
+typedef struct {
+    p2pi_topic topic;
+    uint32_t rank;    /* of the node that was asked to stop, was missing or withdraws */
+    p2pi_cause cause; /* a withdrawal has one, and the other topics have none */
+    bool is_acknowledgement;
+    uint32_t session; /* of the receiver of an acknowledgement */
+} p2pi_notice;
+
+size_t p2pi_notice_write(uint8_t *out, const p2pi_notice *notice);
+p2p_status p2pi_notice_read(const uint8_t *bytes, size_t len, size_t nodes, p2pi_notice *out);
 
 /** SKIP: the nodes do round `to` instead of round `at`. */
 typedef struct {

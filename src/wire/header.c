@@ -29,11 +29,9 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_PROPOSE] = "propose",
     [P2PI_MODEL_SYNC] = "model-sync",
     [P2PI_COLUMNS] = "columns",
-    [P2PI_MISSING] = "missing",
-    [P2PI_STOP] = "stop",
+    [P2PI_NOTICE] = "notice",
     [P2PI_ROSTER] = "roster",
     [P2PI_SUM] = "sum",
-    [P2PI_WITHDRAWAL] = "withdrawal",
 };
 
 const char *

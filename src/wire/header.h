@@ -43,11 +43,9 @@ typedef enum {
     P2PI_PROPOSE,       /* numbers to agree on, with a robust aggregator (node/byzantine/proposals.h) */
     P2PI_MODEL_SYNC,    /* digest of the model of a root, and the model if it differs (node/byzantine/model_sync.h) */
     P2PI_COLUMNS,       /* names, levels and sums of the columns (node/tables/column_statistics.h) */
-    P2PI_MISSING,       /* flooded: unconfirmed notice that a node was missing (node/membership/missing.h) */
-    P2PI_STOP,          /* flooded: a node was asked to stop the swarm (node/agreement/stop_notice.h) */
+    P2PI_NOTICE,        /* flooded: a stop, a missing node or a withdrawal (node/membership/notices.h) */
     P2PI_ROSTER,        /* the nodes that begin the run (node/agreement/roster.h) */
     P2PI_SUM,           /* a share or a result of a sum over all nodes (node/agreement/sums.h) */
-    P2PI_WITHDRAWAL,    /* flooded: a node does not start, with the cause (node/membership/withdrawals.h) */
     P2PI_KIND_END
 } p2pi_kind;
 

@@ -546,8 +546,8 @@ END_TEST
 
 START_TEST(a_masked_node_sends_no_other_kind)
 {
-    static const p2pi_kind allowed[] = { P2PI_HELLO, P2PI_WELCOME, P2PI_REFUSE,  P2PI_HEARTBEAT, P2PI_SUM,
-                                         P2PI_STOP,  P2PI_BYE,     P2PI_ENQUIRY, P2PI_HEALTH,    P2PI_WITHDRAWAL };
+    static const p2pi_kind allowed[] = { P2PI_HELLO,  P2PI_WELCOME, P2PI_REFUSE,  P2PI_HEARTBEAT, P2PI_SUM,
+                                         P2PI_NOTICE, P2PI_BYE,     P2PI_ENQUIRY, P2PI_HEALTH };
     run *r = do_run(new_run());
     p2pi_machine *machine;
 

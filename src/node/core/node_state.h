@@ -30,10 +30,11 @@ enum {
 };
 
 typedef enum {
-    P2PI_OPENING,  /* handshakes */
-    P2PI_AGREEING, /* numbers travel up and down the spanning tree */
-    P2PI_JOINING,  /* the swarm is in its rounds, and this node waits for their model */
-    P2PI_RUNNING,  /* rounds */
+    P2PI_OPENING,     /* handshakes */
+    P2PI_AGREEING,    /* numbers travel up and down the spanning tree */
+    P2PI_JOINING,     /* the swarm is in its rounds, and this node waits for their model */
+    P2PI_WITHDRAWING, /* the node gives up its start, and waits until its neighbours know it */
+    P2PI_RUNNING,     /* rounds */
     P2PI_ENDED
 } p2pi_phase;
 
@@ -223,6 +224,9 @@ p2pi_packet_release(const p2pi_node_state *node, p2pi_packet **packet)
 
 /** The neighbour with this rank, or P2PI_NOBODY. */
 size_t p2pi_neighbour_of(const p2pi_node_state *node, uint32_t rank);
+
+/** The levels of p2p_log_fn. */
+enum { P2PI_LOG_ERROR, P2PI_LOG_WARNING, P2PI_LOG_NOTICE, P2PI_LOG_DEBUG };
 
 void p2pi_node_log(const p2pi_node_state *node, int level, const char *format, ...) P2P_PRINTF(3, 4);
 /** Returns 1 if an event is logged when it occurs for the count-th time: 1, 2, 3, 4, 8, 16, ... */

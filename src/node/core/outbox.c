@@ -306,13 +306,13 @@ p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t
 }
 
 void
-p2pi_outbox_notice(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason)
+p2pi_outbox_edge_message(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason)
 {
-    p2pi_notice notice = { .session = self->node->sessions[i].number, .attempt = self->node->edges[i].attempt };
+    p2pi_edge_message notice = { .session = self->node->sessions[i].number, .attempt = self->node->edges[i].attempt };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
     snprintf(notice.reason, sizeof notice.reason, "%s", reason);
-    p2pi_outbox_control(self, i, kind, round, bytes, p2pi_notice_write(bytes, &notice));
+    p2pi_outbox_control(self, i, kind, round, bytes, p2pi_edge_message_write(bytes, &notice));
 }
 
 p2pi_packet *

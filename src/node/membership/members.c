@@ -102,8 +102,8 @@ p2pi_members_explain_failure(p2pi_members *self, size_t i, const char *why)
 static void
 send_dropped(p2pi_members *self, size_t i)
 {
-    p2pi_outbox_notice(self->outbox, i, P2PI_DROPPED, self->sits_out ? P2PI_NEVER : self->node->round,
-                       self->edges[i].why);
+    p2pi_outbox_edge_message(self->outbox, i, P2PI_DROPPED, self->sits_out ? P2PI_NEVER : self->node->round,
+                             self->edges[i].why);
 }
 
 int
@@ -227,17 +227,17 @@ make_offer(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, int be
         edge->restore = later;
     edge->attempt++;
     self->paused_at = NAN;
-    p2pi_outbox_notice(self->outbox, i, P2PI_OFFER, edge->restore, "");
+    p2pi_outbox_edge_message(self->outbox, i, P2PI_OFFER, edge->restore, "");
 }
 
 static int
-is_outdated(const p2pi_edge_state *edge, const p2pi_notice *notice)
+is_outdated(const p2pi_edge_state *edge, const p2pi_edge_message *notice)
 {
     return (int16_t)(notice->attempt - edge->attempt) < 0;
 }
 
 static p2pi_change
-check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_notice *notice)
+check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *notice)
 {
     const uint32_t named = self->of[i].named = named_round(self, i);
 
@@ -250,12 +250,12 @@ check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_not
     if (self->edges[i].standing != P2PI_AWAITED && h->round >= named)
         make_offer(self, i, h->round, named, 1);
     else
-        p2pi_outbox_notice(self->outbox, i, P2PI_OFFER, named, "");
+        p2pi_outbox_edge_message(self->outbox, i, P2PI_OFFER, named, "");
     return P2PI_NO_CHANGE;
 }
 
 static p2pi_change
-check_offer(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_notice *notice)
+check_offer(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *notice)
 {
     const p2pi_edge_state *edge = &self->edges[i];
     const int up = p2pi_takes_part(self->node, i);
@@ -266,7 +266,7 @@ check_offer(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi
 }
 
 p2pi_change
-p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice)
+p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice)
 {
     const uint32_t last = (uint32_t)self->node->values->rounds;
     const p2pi_header *h = &message->header;
@@ -282,7 +282,8 @@ p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p
 }
 
 void
-p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice, int begun)
+p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice,
+                       int begun)
 {
     const size_t i = message->from;
     const p2pi_header *h = &message->header;

@@ -41,9 +41,9 @@ int p2pi_members_sits_out(const p2pi_members *self);
 /** Send a DROPPED message if the edge is down and has no restore round. */
 void p2pi_members_invite(p2pi_members *self, size_t i);
 /** Check a DROPPED or an OFFER. P2PI_ACCEPTED or P2PI_CLOSED: apply the change, then call p2pi_members_negotiate. */
-p2pi_change p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice);
+p2pi_change p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice);
 /** Offer, accept or decline a restore round. begun: the current round has begun. */
-void p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_notice *notice,
+void p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, const p2pi_edge_message *notice,
                             int begun);
 /** An awaited neighbour has sent a heartbeat instead of its state. P2PI_LOST: the state will not arrive. */
 p2pi_change p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat);

@@ -138,11 +138,11 @@ p2pi_quarantine_good(p2pi_quarantine *self, size_t i)
 
 /* ---- the rate limit */
 
-/* An honest neighbour may send an update for each edge at once, and with f > 0 a notice for each node (missing.h). */
+/* An honest neighbour may send at once an update for each edge, and a notice and an acknowledgement for each node. */
 static double
 capacity_of(const p2pi_node_state *node)
 {
-    const size_t notices = node->tolerated > 0 ? p2p_swarm_size(node->swarm) : 0;
+    const size_t notices = 2 * p2p_swarm_size(node->swarm);
 
     return CAPACITY + (double)(p2p_topology_edges(node->layout->topology) + notices);
 }

@@ -197,7 +197,7 @@ changed(void *user, size_t i, p2pi_link_event event)
 {
     p2pi_machine *self = user;
 
-    if (self->node.phase == P2PI_ENDED)
+    if (self->node.phase == P2PI_ENDED || self->node.phase == P2PI_WITHDRAWING)
         return;
     p2pi_handshake_connection(self->handshake, i, event);
     if (event == P2PI_LINK_UP || event == P2PI_LINK_DOWN)

@@ -90,10 +90,8 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
 
         (self->members = p2pi_members_new(node, outbox, &node->edges)) == NULL ||
         (self->link_state = p2pi_link_state_new(node, outbox, &node->graph)) == NULL ||
-        (self->missing = p2pi_missing_new(node, outbox, p2pi_link_state_absences(self->link_state),
+        (self->notices = p2pi_notices_new(node, outbox, p2pi_link_state_absences(self->link_state),
                                           p2pi_link_state_broken(self->link_state))) == NULL ||
-        (self->withdrawals = p2pi_withdrawals_new(node, outbox)) == NULL ||
-        (self->stop_notice = p2pi_stop_notice_new(node, outbox)) == NULL ||
         (self->readmission = p2pi_readmission_new(node, outbox, self->setup.finished_runs, self->setup.overtakes)) ==
             NULL ||
         (self->round_skip = p2pi_round_skip_new(node, outbox)) == NULL ||

@@ -22,7 +22,7 @@ p2pi_changes_graph(p2pi_machine *self)
         p2pi_engine_changed(self->engine, self->node.graph.down > 0);
     self->edges_changed = 1;
     p2pi_changes_weights(self);
-    p2pi_missing_review(self->missing);
+    p2pi_notices_review(self->notices);
 }
 
 void

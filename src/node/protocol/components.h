@@ -33,7 +33,6 @@
 #include "node/agreement/optimality.h"
 #include "node/agreement/roster.h"
 #include "node/agreement/start_values.h"
-#include "node/agreement/stop_notice.h"
 #include "node/agreement/sums.h"
 #include "node/agreement/termination.h"
 #include "node/agreement/tree_reduce.h"
@@ -46,12 +45,11 @@
 #include "node/membership/handshake.h"
 #include "node/membership/link_state.h"
 #include "node/membership/members.h"
-#include "node/membership/missing.h"
+#include "node/membership/notices.h"
 #include "node/membership/quarantine.h"
 #include "node/membership/readmission.h"
 #include "node/membership/redial.h"
 #include "node/membership/round_skip.h"
-#include "node/membership/withdrawals.h"
 #include "node/protocol/machine.h"
 #include "node/protocol/mode.h"
 #include "node/state/checkpoints.h"
@@ -104,13 +102,11 @@ struct p2pi_machine {
     p2pi_shortage shortage;
     p2pi_members *members;
     p2pi_link_state *link_state;
-    p2pi_missing *missing;
+    p2pi_notices *notices;
     p2pi_roster *roster; /* NULL unless the nodes agree on those that begin */
     p2pi_start_values *start_values;
     p2pi_round_skip *round_skip;
     p2pi_termination termination;
-    p2pi_stop_notice *stop_notice;
-    p2pi_withdrawals *withdrawals;
     p2pi_checkpoints *checkpoints;
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
     p2pi_health_record *health_record;

@@ -58,6 +58,22 @@ lacks_record(const p2pi_machine *self)
     return self->loaded->cause == P2PI_CAUSE_FILE;
 }
 
+/* Before the rounds, a bye would end the other nodes. After a withdrawal, they wait for a restart instead. */
+static bool
+must_withdraw(const p2pi_machine *self, p2p_end reason)
+{
+    if (self->node.phase == P2PI_WITHDRAWING)
+        return true;
+    return self->node.phase < P2PI_RUNNING && (reason == P2P_END_LEFT || lacks_record(self));
+}
+
+static void
+withdraw(p2pi_machine *self)
+{
+    self->node.phase = P2PI_WITHDRAWING;
+    p2pi_notices_withdraw(self->notices, lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT);
+}
+
 static void
 send_bye(p2pi_machine *self)
 {
@@ -69,9 +85,8 @@ send_bye(p2pi_machine *self)
     size_t len;
 
     p2pi_outbox_flush(self->outbox);
-    /* Before the rounds, a bye would end the other nodes. They wait for a restart instead. */
-    if (self->node.phase < P2PI_RUNNING && (self->end.reason == P2P_END_LEFT || lacks_record(self))) {
-        p2pi_withdrawals_announce(self->withdrawals, lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT);
+    if (must_withdraw(self, self->end.reason)) {
+        withdraw(self);
         return;
     }
     if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
@@ -82,7 +97,7 @@ send_bye(p2pi_machine *self)
         p2pi_means_send(self->means, 0);
     if (p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE)
         p2pi_optimality_repeat_result(self->optimality);
-    p2pi_stop_notice_send(self->stop_notice, 1);
+    p2pi_notices_finish(self->notices);
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (self->node.sessions[i].greeted)
             p2pi_outbox_control(self->outbox, i, P2PI_BYE, self->node.round, bytes, len);
@@ -220,7 +235,6 @@ p2pi_ending_vote(p2pi_machine *self)
     const int robust = self->node.tolerated > 0, stop_requested = !isnan(self->end.requested_at);
     const int decides = stop_requested && (!robust || self->node.now - self->end.requested_at > 1);
 
-    p2pi_stop_notice_send(self->stop_notice, 0);
     p2pi_termination_close(&self->termination, self->node.round, exchanged, robust && stop_requested,
                            decides || p2pi_verdict_asks_to_stop(self), graph->diameter);
 }
@@ -290,8 +304,12 @@ p2pi_ending_review(p2pi_machine *self)
 {
     const p2p_end requested = p2pi_ending_requested(self);
 
-    if (lacks_record(self) &&
-        (self->node.phase >= P2PI_RUNNING || p2pi_withdrawals_announce(self->withdrawals, P2PI_CAUSE_FILE)))
+    if (must_withdraw(self, requested)) {
+        withdraw(self);
+        if (!p2pi_notices_has_withdrawn(self->notices))
+            return;
+    }
+    if (lacks_record(self))
         p2pi_ending_ok(self, p2pi_tables_sent_log_error(self->tables));
     if (requested == P2P_END_NONE)
         return;
@@ -307,8 +325,7 @@ p2pi_machine_stop(p2pi_machine *self, double now)
     if (!isnan(self->end.requested_at) || self->node.phase == P2PI_ENDED)
         return;
     self->end.requested_at = now;
-    p2pi_stop_notice_request(self->stop_notice);
-    p2pi_stop_notice_send(self->stop_notice, 0);
+    p2pi_notices_stop(self->notices);
     p2pi_ending_review(self);
 }
 

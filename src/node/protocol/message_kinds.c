@@ -113,18 +113,6 @@ take_refusal(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
-/* The earlier session of the neighbour may still count as live, and then fails by itself. */
-static p2pi_change
-take_withdrawal(p2pi_machine *self, p2pi_node_message *message)
-{
-    p2pi_cause cause;
-    const p2pi_change change = p2pi_withdrawals_take(self->withdrawals, message, &cause);
-
-    if (change == P2PI_ACCEPTED && !p2pi_takes_part(&self->node, message->from))
-        p2pi_members_explain(self->members, message->from, p2pi_cause_text(cause));
-    return change;
-}
-
 /* ---- the agreement before the rounds */
 
 /* Before the rounds, the swarm needs every node. Two different results then end it. */
@@ -280,12 +268,12 @@ has_begun_round(const p2pi_machine *self)
 }
 
 static p2pi_change
-take_notice(p2pi_machine *self, p2pi_node_message *message)
+take_edge_message(p2pi_machine *self, p2pi_node_message *message)
 {
-    p2pi_notice notice;
+    p2pi_edge_message notice;
     p2pi_change change;
 
-    if (p2pi_notice_read(message->payload, message->header.payload, &notice) != P2P_OK)
+    if (p2pi_edge_message_read(message->payload, message->header.payload, &notice) != P2P_OK)
         return P2PI_INVALID;
     change = p2pi_members_check(self->members, message, &notice);
     if (change != P2PI_ACCEPTED && change != P2PI_CLOSED)
@@ -328,21 +316,21 @@ take_link_state(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
-static p2pi_change
-take_missing(p2pi_machine *self, p2pi_node_message *message)
-{
-    return p2pi_missing_take(self->missing, message);
-}
-
 /* ---- other messages */
 
+/* After a withdrawal, the earlier session of the neighbour may still count as live, and then fails by itself. */
 static p2pi_change
-take_stop(p2pi_machine *self, p2pi_node_message *message)
+take_notice(p2pi_machine *self, p2pi_node_message *message)
 {
-    const p2pi_change change = p2pi_stop_notice_take(self->stop_notice, message);
+    p2pi_notice notice;
+    const p2pi_change change = p2pi_notices_take(self->notices, message, &notice);
 
-    if (change == P2PI_ACCEPTED)
+    if (change == P2PI_ACCEPTED && notice.topic == P2PI_TOPIC_STOP)
         p2pi_machine_stop(self, self->node.now);
+    else if (change == P2PI_ACCEPTED && !p2pi_takes_part(&self->node, message->from))
+        p2pi_members_explain(self->members, message->from, p2pi_cause_text(notice.cause));
+    else if (change == P2PI_NO_CHANGE && self->node.phase == P2PI_WITHDRAWING)
+        p2pi_ending_review(self);
     return change;
 }
 
@@ -369,7 +357,8 @@ enum {
     RUNNING = 1 << P2PI_RUNNING,
     STARTING = AGREEING | 1 << P2PI_JOINING,
     OPENED = STARTING | RUNNING,
-    ALWAYS = OPENED | 1 << P2PI_OPENING
+    ALWAYS = OPENED | 1 << P2PI_OPENING,
+    WITHDRAWING = 1 << P2PI_WITHDRAWING /* the node takes only notices */
 };
 
 /* Sender, rate limit, phases, and the handlers of the synchronous and the masked mode. */
@@ -377,7 +366,6 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello } },
     [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_masked_welcome } },
     [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal } },
-    [P2PI_WITHDRAWAL] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_withdrawal, take_withdrawal } },
     [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, { take_roster } },
     [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_columns } },
     [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers } },
@@ -393,13 +381,12 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_mean } },
 
     [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_heartbeat, ignore } },
-    [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_notice } },
-    [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_notice } },
+    [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_edge_message } },
+    [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_edge_message } },
     [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING | RUNNING, { take_state } },
     [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_skip } },
     [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_link_state } },
-    [P2PI_MISSING] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_missing } },
-    [P2PI_STOP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_stop, take_stop } },
+    [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING, { take_notice, take_notice } },
     [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS, { p2pi_ending_bye, p2pi_masked_mode_bye } },
 
     [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_enquiry, take_enquiry } },

@@ -125,7 +125,7 @@ p2pi_recording_report(p2pi_machine *self)
     };
     const int working = p2pi_processor_work(self->setup.processor, 0, 0);
 
-    report.unconfirmed = p2pi_missing_unconfirmed(self->missing, depends_on_edges(self), &report.unconfirmed_count);
+    report.unconfirmed = p2pi_notices_unconfirmed(self->notices, depends_on_edges(self), &report.unconfirmed_count);
     if (report.end != P2P_END_NONE && report.end != P2P_END_FAILED && depends_on_edges(self))
         log_broken_edges(self);
     report.share_count = p2pi_engine_shares(self->engine, &report.shares);

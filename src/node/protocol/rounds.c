@@ -380,7 +380,7 @@ close_round(p2pi_machine *self)
         p2pi_recording_report(self);
     if (p2pi_link_state_review(self->link_state))
         p2pi_changes_graph(self);
-    p2pi_missing_review(self->missing);
+    p2pi_notices_review(self->notices);
     choose_pace(self);
     p2pi_recording_save(self);
 }

@@ -88,7 +88,6 @@ tick_before_rounds(p2pi_machine *self)
     const double waits_since = adds ? self->run.waits_since : self->clock.started;
 
     greet_all(self);
-    p2pi_withdrawals_forward(self->withdrawals);
     if (self->node.phase == P2PI_OPENING)
         p2pi_ending_ok(self, with_remedy(self, p2pi_handshake_wait(self->handshake, waits_since)));
     else if (self->node.phase == P2PI_AGREEING)
@@ -101,8 +100,9 @@ static double
 tick_seconds(const p2pi_node_state *node)
 {
     const double timeout = node->values->round_timeout;
+    const bool connects = node->phase == P2PI_OPENING || node->phase == P2PI_WITHDRAWING;
 
-    return fmin(timeout / (node->tolerated > 0 && timeout >= 0.2 ? 10 : 4), node->phase == P2PI_OPENING ? 0.1 : 1);
+    return fmin(timeout / (node->tolerated > 0 && timeout >= 0.2 ? 10 : 4), connects ? 0.1 : 1);
 }
 
 void
@@ -118,6 +118,11 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     if (now - self->clock.due > 1)
         p2pi_quarantine_slept(self->quarantine, now - self->clock.due);
     self->clock.due = now + tick_seconds(&self->node);
+    p2pi_notices_review(self->notices);
+    if (self->node.phase == P2PI_WITHDRAWING) {
+        p2pi_ending_review(self);
+        return;
+    }
     p2pi_failure_detector_tick(self->failure_detector);
     p2pi_redial_tick(self->redial);
     p2pi_changes_release(self);

@@ -330,11 +330,11 @@ send_forged(p2pi_machine *m, control_tactic tactic)
         else if (tactic == SKIP)
             p2pi_outbox_control(m->outbox, i, P2PI_SKIP, m->node.round, bytes, p2pi_skip_write(bytes, &skip));
         else if (tactic == OFFER) {
-            const p2pi_notice notice = { .session = m->node.sessions[i].number,
-                                         .attempt = m->node.edges[i].attempt + 1 };
+            const p2pi_edge_message notice = { .session = m->node.sessions[i].number,
+                                               .attempt = m->node.edges[i].attempt + 1 };
             const p2pi_kind kind = m->node.rank < m->node.near.peers[i] ? P2PI_OFFER : P2PI_DROPPED;
 
-            p2pi_outbox_control(m->outbox, i, kind, LAST - 5, bytes, p2pi_notice_write(bytes, &notice));
+            p2pi_outbox_control(m->outbox, i, kind, LAST - 5, bytes, p2pi_edge_message_write(bytes, &notice));
         }
     }
     if (tactic == STOP)

@@ -298,12 +298,12 @@ END_TEST
 /* ---- other messages */
 
 static void
-send_notice(p2pi_machine *m, size_t i, p2pi_kind kind, uint32_t round)
+send_edge_message(p2pi_machine *m, size_t i, p2pi_kind kind, uint32_t round)
 {
-    const p2pi_notice notice = { .session = m->node.sessions[i].number, .attempt = 9 };
+    const p2pi_edge_message notice = { .session = m->node.sessions[i].number, .attempt = 9 };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
-    p2pi_outbox_control(m->outbox, i, kind, round, bytes, p2pi_notice_write(bytes, &notice));
+    p2pi_outbox_control(m->outbox, i, kind, round, bytes, p2pi_edge_message_write(bytes, &notice));
 }
 
 /* The link of the attacker passes its messages to `tamper`, which returns 0 to withhold one. */
@@ -530,7 +530,7 @@ START_TEST(one_offer_skips_no_rounds)
     ck_ok(p2pi_sim_run_revive(run, 4));
     while (step_until(4, 1))
         if (machine(4)->node.phase == P2PI_JOINING)
-            send_notice(machine(0), 3, P2PI_OFFER, ROUNDS - 1);
+            send_edge_message(machine(0), 3, P2PI_OFFER, ROUNDS - 1);
     finish(&settings[3]);
     expect_unharmed(&settings[3], ROUNDS - 20, 1e-6);
 }
@@ -565,15 +565,21 @@ start_sparse(void)
         continue;
 }
 
+static void
+forge_missing(uint32_t rank)
+{
+    const p2pi_notice notice = { .topic = P2PI_TOPIC_MISSING, .rank = rank };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    p2pi_outbox_flood(machine(5)->outbox, P2PI_NOBODY, P2PI_NOTICE, bytes, p2pi_notice_write(bytes, &notice));
+}
+
 /* The notices stay within the rate limit. They would exceed it at an honest node if all were forwarded. */
 static void
 forge_notices(uint32_t first, uint32_t count)
 {
-    uint8_t bytes[P2PI_CONTROL_MAX];
-
     for (uint32_t k = 0; k < 900; k++)
-        p2pi_outbox_flood(machine(5)->outbox, P2PI_NOBODY, P2PI_MISSING, bytes,
-                          p2pi_rank_write(bytes, first + k % count));
+        forge_missing(first + k % count);
 }
 
 START_TEST(all_survivors_name_a_killed_site)
@@ -596,10 +602,8 @@ END_TEST
 
 START_TEST(a_restarted_node_gets_the_notices_again)
 {
-    uint8_t bytes[P2PI_CONTROL_MAX];
-
     start_sparse();
-    p2pi_outbox_flood(machine(5)->outbox, P2PI_NOBODY, P2PI_MISSING, bytes, p2pi_rank_write(bytes, 9));
+    forge_missing(9);
     while (step_until(0, 20))
         continue;
     p2pi_sim_run_kill(run, 0);
@@ -846,7 +850,7 @@ START_TEST(a_root_that_rejoins_gets_the_common_model)
     start(&s, "trimmed-mean:f=1", NULL);
     while (step_until(4, 10))
         continue;
-    send_notice(machine(4), 0, P2PI_DROPPED, 10);
+    send_edge_message(machine(4), 0, P2PI_DROPPED, 10);
     finish(&s);
     ck_log(&out, "node 4 is back");
     ck_assert_double_eq(spread_of(&out, 5), 0);

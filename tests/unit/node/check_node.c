@@ -23,6 +23,7 @@ Suite *drive_suite(void);
 Suite *endings_suite(void);
 Suite *locale_suite(void);
 Suite *events_suite(void);
+Suite *notices_suite(void);
 Suite *requests_suite(void);
 Suite *recovery_suite(void);
 Suite *members_suite(void);
@@ -33,16 +34,16 @@ int
 main(void)
 {
     Suite *suites[] = {
-        optimality_suite(),   overhead_suite(),       column_statistics_suite(),
-        swarm_suite(),        spellings_suite(),      termination_suite(),
-        tree_suite(),         link_state_suite(),     byzantine_suite(),
-        sim_suite(),          resync_suite(),         short_faults_suite(),
-        broken_links_suite(), checkpoint_suite(),     granularity_suite(),
-        churn_suite(),        deadline_suite(),       drive_suite(),
-        locale_suite(),       events_suite(),         recovery_suite(),
-        requests_suite(),     control_suite(),        endings_suite(),
-        members_suite(),      robust_columns_suite(), pace_suite(),
-        patience_suite(),
+        optimality_suite(),   overhead_suite(),   column_statistics_suite(),
+        swarm_suite(),        spellings_suite(),  termination_suite(),
+        tree_suite(),         link_state_suite(), byzantine_suite(),
+        sim_suite(),          resync_suite(),     short_faults_suite(),
+        broken_links_suite(), checkpoint_suite(), granularity_suite(),
+        churn_suite(),        deadline_suite(),   drive_suite(),
+        locale_suite(),       events_suite(),     recovery_suite(),
+        requests_suite(),     notices_suite(),    control_suite(),
+        endings_suite(),      members_suite(),    robust_columns_suite(),
+        pace_suite(),         patience_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

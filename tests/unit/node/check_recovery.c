@@ -213,7 +213,7 @@ START_TEST(one_slow_neighbour_holds_no_node_in_old_rounds)
     for (offer.from = 0; offer.from < NODES - 1; offer.from++) {
         offer.header.round = offer.from == 0 ? 14 : 500;
         p2pi_changes_apply(machine(4), offer.from, p2pi_because(P2PI_CLOSED, "test"));
-        p2pi_members_negotiate(machine(4)->members, &offer, &(p2pi_notice){ 0 }, 1);
+        p2pi_members_negotiate(machine(4)->members, &offer, &(p2pi_edge_message){ 0 }, 1);
     }
     p2pi_machine_step(machine(4), now());
     ck_assert_uint_eq(machine(4)->node.round, 500);

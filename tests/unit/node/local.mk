@@ -18,6 +18,7 @@ check_node_SOURCES = \
 	%D%/check_optimality.c \
 	%D%/check_overhead.c \
 	%D%/check_pace.c \
+	%D%/check_notices.c \
 	%D%/check_patience.c \
 	%D%/check_column_statistics.c \
 	%D%/check_recovery.c \

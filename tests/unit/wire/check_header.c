@@ -180,22 +180,52 @@ START_TEST(welcome_reads_back_and_every_cut_is_refused)
 }
 END_TEST
 
-START_TEST(notices_are_cleaned)
+START_TEST(reasons_are_cleaned)
 {
-    p2pi_notice n = { 5, 300, "a reason" }, read;
+    p2pi_edge_message n = { 5, 300, "a reason" }, read;
     uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
-    size_t len = p2pi_notice_write(bytes, &n);
+    size_t len = p2pi_edge_message_write(bytes, &n);
 
-    ck_ok(p2pi_notice_read(bytes, len, &read));
+    ck_ok(p2pi_edge_message_read(bytes, len, &read));
     ck_assert(read.session == 5 && read.attempt == 300);
     ck_assert_str_eq(read.reason, "a reason");
     bytes[7] = '\n';
     bytes[8] = 0xff;
-    ck_ok(p2pi_notice_read(bytes, len, &read));
+    ck_ok(p2pi_edge_message_read(bytes, len, &read));
     ck_assert_str_eq(read.reason, "a??eason");
-    ck_ok(p2pi_notice_read(bytes, sizeof bytes, &read));
+    ck_ok(p2pi_edge_message_read(bytes, sizeof bytes, &read));
     ck_assert_uint_eq(strlen(read.reason), P2PI_REASON_MAX);
-    ck_fails(p2pi_notice_read(bytes, 5, &read), P2P_EPROTO, "too short");
+    ck_fails(p2pi_edge_message_read(bytes, 5, &read), P2P_EPROTO, "too short");
+}
+END_TEST
+
+START_TEST(notices_read_back_or_are_refused)
+{
+    static const struct {
+        p2pi_notice notice;
+        const char *message;
+    } bad[] = {
+        { { .topic = P2PI_TOPIC_STOP, .rank = 5 }, "notice of node 5: expected 0 to 4" },
+        { { .topic = P2PI_TOPICS }, "topic 3" },
+        { { .topic = P2PI_TOPIC_WITHDRAWAL }, "cause 0" },
+        { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSES }, "cause 9" },
+        { { .topic = P2PI_TOPIC_MISSING, .cause = P2PI_CAUSE_FILE }, "cause 6" },
+    };
+    const p2pi_notice sent = { P2PI_TOPIC_WITHDRAWAL, 4, P2PI_CAUSE_FILE, true, 77 };
+    uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
+    p2pi_notice read;
+
+    ck_assert_uint_eq(p2pi_notice_write(bytes, &sent), 10);
+    for (size_t len = 0; len < 12; len++)
+        ck_assert_int_eq(p2pi_notice_read(bytes, len, 5, &read), len == 6 || len == 10 ? P2P_OK : P2P_EPROTO);
+    ck_ok(p2pi_notice_read(bytes, 10, 5, &read));
+    ck_assert(read.topic == sent.topic && read.rank == 4 && read.cause == sent.cause);
+    ck_assert(read.is_acknowledgement && read.session == 77);
+    ck_ok(p2pi_notice_read(bytes, 6, 5, &read));
+    ck_assert(!read.is_acknowledgement);
+    for (size_t k = 0; k < sizeof bad / sizeof *bad; k++)
+        ck_fails(p2pi_notice_read(bytes, p2pi_notice_write(bytes, &bad[k].notice), 5, &read), P2P_EPROTO,
+                 bad[k].message);
 }
 END_TEST
 
@@ -362,7 +392,8 @@ header_suite(void)
     tcase_add_test(tc, every_kind_has_a_name);
     tcase_add_test(tc, agreement_reads_back_and_every_cut_is_refused);
     tcase_add_test(tc, welcome_reads_back_and_every_cut_is_refused);
-    tcase_add_test(tc, notices_are_cleaned);
+    tcase_add_test(tc, reasons_are_cleaned);
+    tcase_add_test(tc, notices_read_back_or_are_refused);
     tcase_add_test(tc, refusals_and_byes_read_back);
     tcase_add_test(tc, a_state_prefix_reads_back_and_every_cut_is_refused);
     tcase_add_test(tc, a_heartbeat_is_whole_or_empty);
