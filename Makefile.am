@@ -109,6 +109,7 @@ include src/search/local.mk
 include src/sim/local.mk
 include src/channel/local.mk
 include src/averager/local.mk
+include src/site/local.mk
 include apps/p2popt/common/local.mk
 include apps/p2popt/local.mk
 include apps/p2popt-lab/local.mk

@@ -1,7 +1,8 @@
 /* Seconds in which a site encodes and masks one Hessian. The yardstick is the Hessian of a logistic regression. */
 #include "bench.h"
-#include "collective/fixed_point.h"
-#include "collective/pair_masks.h"
+#include "site/fixed_point.h"
+#include "site/masked_sums.h"
+#include "site/pair_masks.h"
 
 #include <p2popt/problem.h>
 #include <p2popt/random.h>
@@ -52,7 +53,7 @@ mask(const p2pi_pair_masks *masks, uint64_t *share, size_t words)
 static double
 seconds_of_masks(size_t sites)
 {
-    const size_t words = p2pi_fixed_words(0);
+    const size_t words = P2PI_SUM_WORDS;
     uint64_t *share = bench_memory(ENTRIES * words * sizeof *share);
     p2pi_pair_masks *masks[SITES_MAX] = { NULL };
     double seconds;

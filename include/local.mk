@@ -39,7 +39,6 @@ unstableinclude_HEADERS = \
 	include/p2popt/unstable/compressor_frames.h \
 	include/p2popt/unstable/data_details.h \
 	include/p2popt/unstable/listing.h \
-	include/p2popt/unstable/masks.h \
 	include/p2popt/unstable/node_details.h \
 	include/p2popt/unstable/objective_details.h \
 	include/p2popt/unstable/privacy.h \

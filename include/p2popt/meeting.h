@@ -85,7 +85,7 @@ typedef struct {
  * journal, only P2P_EREFUSED and P2P_ETIMEDOUT end it. After another failure, the guests wait for the next call.
  *
  * The sites test the edges of the topology. If one does not work, the topology becomes a star, unless it is given or the
- * run would lose its masks. Otherwise the log names the remedy, and the meeting waits for it.
+ * run is a study. Otherwise the log names the remedy, and the meeting waits for it.
  *
  * With meeting->previous, node 0 of that swarm invites to its next generation. The old members keep their ranks, and
  * call p2p_swarm_follow. They all must agree, or the result is P2P_EREFUSED. The earlier run then stops. While it

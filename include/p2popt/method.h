@@ -159,7 +159,6 @@ enum {
      * p2p_auto_factor to these options, as p2p_auto_step does. Built-in exact methods need no such flag.
      */
     P2P_METHOD_SEARCH = 1024,
-    P2P_METHOD_SUMS = 2048, /* needs only uncompressed all-reduces, and neither L nor mu, so it can be masked */
     /** x is the result of one round and no model, so its movement shows no divergence. */
     P2P_METHOD_AVERAGES = 4096,
     /**

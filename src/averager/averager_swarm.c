@@ -1,7 +1,7 @@
 #include "averager/averager_swarm.h"
 
 #include "base/spec.h"
-#include "channel/channel_method.h"
+#include "channel/channel_swarm.h"
 
 #include <math.h>
 #include <p2popt/unstable/swarm_details.h>
@@ -45,30 +45,13 @@ check_keys(const p2p_swarm *swarm)
     return P2P_OK;
 }
 
-/* Simulated nodes have no endpoints, and thus no cards. */
-static p2p_status
-copy_nodes(p2p_swarm *self, const p2p_swarm *from)
-{
-    p2p_status st = P2P_OK;
-
-    for (size_t r = 0; r < from->count && (st = p2p_swarm_add(self, from->members[r].endpoint, NULL)) == P2P_OK;
-         r++) {
-        char *endpoint = self->members[r].endpoint;
-
-        self->members[r] = from->members[r];
-        self->members[r].endpoint = endpoint;
-    }
-    self->is_launched = from->is_launched;
-    return st;
-}
-
 p2p_status
 p2pi_averager_swarm_new(p2p_swarm **out, const p2p_swarm *given)
 {
     p2p_status st;
 
     if ((st = check_keys(given)) != P2P_OK || (st = p2p_swarm_copy_settings(out, given)) != P2P_OK ||
-        (st = copy_nodes(*out, given)) != P2P_OK)
+        (st = p2pi_channel_swarm_copy_nodes(*out, given)) != P2P_OK)
         return st;
     if (!p2pi_swarm_is_given(given, "compressor"))
         st = p2p_swarm_set(*out, "compressor", default_compressor);
@@ -100,26 +83,12 @@ extend_timeouts(p2p_swarm *self, double bytes)
 p2p_status
 p2pi_averager_swarm_finish(p2p_swarm *self, const p2pi_slicing *slicing, int hops, size_t longest)
 {
-    char method[P2PI_SPEC_MAX];
-    /* The node has one entry of 4 bytes for each page, and never ends by itself. */
-    const char *const keys[][2] = { { "method", method },
-                                    { "topology", "complete" },
-                                    { "compressor", "identity" },
-                                    { "granularity", "model" },
-                                    { "layer", "" },
-                                    { "dtype", "f32" },
-                                    { "part", "4" },
-                                    { "rounds", "4000000000" },
-                                    { "tolerance", "0" },
-                                    { "search", "no" } };
     const double bytes = slicing->bytes * (hops == 1 ? (double)slicing->nodes - 1 : 1);
-    p2p_status st = p2pi_channel_method_register();
+    char purpose[P2PI_SPEC_MAX];
+    p2p_status st;
 
-    snprintf(method, sizeof method, P2PI_CHANNEL_METHOD ":compressor=(%s),entries=%zu,hops=%d,layers=%u,longest=%zu",
-             self->values.compressor.s, slicing->entries, hops, slicing->checksum, longest);
-    for (size_t i = 0; i < sizeof keys / sizeof *keys && st == P2P_OK; i++)
-        st = p2p_swarm_set(self, keys[i][0], keys[i][1]);
-    if (st == P2P_OK && self->values.threads == P2P_AUTO_INT)
-        st = p2p_swarm_set(self, "threads", "1");
+    snprintf(purpose, sizeof purpose, "averager:compressor=(%s),entries=%zu,hops=%d,layers=%u",
+             self->values.compressor.s, slicing->entries, hops, slicing->checksum);
+    st = p2pi_channel_swarm_describe(self, purpose, longest);
     return st == P2P_OK ? extend_timeouts(self, bytes) : st;
 }

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/fail.h"
+#include "base/text.h"
 #include "channel/channel_method.h"
 #include "node/protocol/components.h"
 #include "node/stepping.h"
@@ -240,4 +241,57 @@ p2pi_channel_others(const p2pi_channel *self)
     if (!p2pi_members_all_left(members))
         return P2PI_OTHERS_REMAIN;
     return p2pi_members_last_bye(members) > self->last_heard ? P2PI_OTHERS_WENT_ON : P2PI_OTHERS_LEFT;
+}
+
+bool
+p2pi_channel_find_finished(const p2pi_channel *self, size_t *rank)
+{
+    P2PI_TURN(self->node->turns);
+    const p2pi_node_state *node = &self->node->driver.machine->node;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_has_left(node, i) && node->edges[i].finished) {
+            *rank = node->near.peers[i];
+            return true;
+        }
+    return false;
+}
+
+void
+p2pi_channel_list_missing(const p2pi_channel *self, char *text, size_t cap)
+{
+    P2PI_TURN(self->node->turns);
+    const p2pi_node_state *node = &self->node->driver.machine->node;
+
+    if (p2pi_members_live(self->node->driver.machine->members) == node->near.degree)
+        return;
+    text[0] = '\0';
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!p2pi_takes_part(node, i))
+            p2pi_text_append(text, cap, "%snode %u is missing: %s", text[0] != '\0' ? "; " : "", node->near.peers[i],
+                             node->edges[i].why);
+}
+
+/* ---- services of the node */
+
+double
+p2pi_channel_now(const p2pi_channel *self)
+{
+    return p2pi_drive_now(&self->node->driver);
+}
+
+void
+p2pi_channel_log(const p2pi_channel *self, int level, const char *line)
+{
+    P2PI_TURN(self->node->turns);
+
+    p2pi_node_log(&self->node->driver.machine->node, level, "%s", line);
+}
+
+void
+p2pi_channel_record(p2pi_channel *self, p2pi_record_fn *note, void *record)
+{
+    P2PI_TURN(self->node->turns);
+
+    p2pi_outbox_record(self->node->driver.machine->outbox, note, record);
 }

@@ -8,15 +8,17 @@
 #define P2PI_CHANNEL_H
 
 #include "base/cursor.h"
+#include "node/core/outbox.h"
 
 #include <p2popt/node.h>
 #include <p2popt/simulator.h>
+#include <stdbool.h>
 
 enum { P2PI_PAGES_MAX = 16 };
 
 typedef struct p2pi_channel p2pi_channel;
 
-/** config->swarm has the method of channel_method.h, whose option `longest` is given here again. */
+/** config->swarm was described by channel_swarm.h, with the same `longest`. */
 p2p_status p2pi_channel_new(p2pi_channel **out, p2p_node_config config, p2p_simulator *simulator, size_t pages,
                             size_t longest);
 void p2pi_channel_destroy(p2pi_channel **self);
@@ -62,5 +64,17 @@ typedef enum {
 } p2pi_others;
 
 p2pi_others p2pi_channel_others(const p2pi_channel *self);
+/** Returns true if another node has left for good, and sets its rank. */
+bool p2pi_channel_find_finished(const p2pi_channel *self, size_t *rank);
+/** List the nodes that do not take part, with the reasons. The text stays as it is if all take part. */
+void p2pi_channel_list_missing(const p2pi_channel *self, char *text, size_t cap);
+
+/* ---- services of the node */
+
+/** Seconds, which are virtual in a simulator. */
+double p2pi_channel_now(const p2pi_channel *self);
+void p2pi_channel_log(const p2pi_channel *self, int level, const char *line);
+/** As p2pi_outbox_record, before the first wait. */
+void p2pi_channel_record(p2pi_channel *self, p2pi_record_fn *note, void *record);
 
 #endif

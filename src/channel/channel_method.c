@@ -7,8 +7,8 @@
 
 typedef struct {
     p2p_method_options common;
-    p2p_text compressor;
-    int64_t entries, hops, layers, longest;
+    p2p_text purpose;
+    int64_t longest;
 
     p2pi_transfer *transfer;
     p2pi_page *page;
@@ -37,7 +37,7 @@ send_page(void *instance, p2p_context *m)
     p2p_status st;
 
     if (self->page == NULL)
-        return p2p_fail(P2P_ENOTSUP, "method \"" P2PI_CHANNEL_METHOD "\" works only within p2p_averager");
+        return p2p_fail(P2P_ENOTSUP, "method \"" P2PI_CHANNEL_METHOD "\" works only within an averager or a study");
     if ((st = p2pi_hop_use(hop, t, P2PI_TO_ALL)) != P2P_OK)
         return st;
     for (size_t j = 0; j <= group->degree; j++) {
@@ -89,7 +89,7 @@ start(void *instance, p2p_context *m)
     p2p_status st;
 
     if (self->longest == 0)
-        return p2p_fail(P2P_ENOTSUP, "method \"" P2PI_CHANNEL_METHOD "\" works only within p2p_averager");
+        return p2p_fail(P2P_ENOTSUP, "method \"" P2PI_CHANNEL_METHOD "\" works only within an averager or a study");
     m->separable = P2P_SEPARABLE_BY_LAYERS;
     comm->x->kind = P2PI_STATE_COMMON; /* so that one end of a broken link sits out */
     if ((st = p2pi_hop_open(&comm->hop, &model, comm->arena, &self->transfer)) != P2P_OK)
@@ -99,18 +99,14 @@ start(void *instance, p2p_context *m)
     return self->transfer->personal.message != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
-/* The handshake compares the options, so nodes with another compressor or another model are refused. */
+/* The handshake compares the options, so nodes with another purpose are refused. */
 static const p2p_option options[] = {
-    P2PI_TEXT("compressor", "identity", "compressor of the averager", courier, compressor),
-    P2PI_INT("entries", "0", "0", NULL, "entries of the gradient", courier, entries),
-    P2PI_INT("hops", "0", "0", "2", "hops of a step", courier, hops),
-    P2PI_INT("layers", "0", "0", NULL, "checksum of the layers and their compressors", courier, layers),
-    P2PI_INT("longest", "0", "0", NULL, "bytes of the longest message", courier, longest),
-    P2PI_END
+    P2PI_TEXT("purpose", "", "settings of the user of the channel", courier, purpose),
+    P2PI_INT("longest", "0", "0", NULL, "bytes of the longest message", courier, longest), P2PI_END
 };
 static const p2p_stage stages[] = { { point, send_page, NULL, keep_page } };
-static P2PI_METHOD(averager, courier, transfer, P2PI_CHANNEL_METHOD, "carries the messages of a p2p_averager", "",
-                   options, .traits = P2P_METHOD_AVERAGES, .start = start, .compressor = "identity",
+static P2PI_METHOD(channel, courier, transfer, P2PI_CHANNEL_METHOD, "carries the messages of an averager or a study",
+                   "", options, .traits = P2P_METHOD_AVERAGES, .start = start, .compressor = "identity",
                    P2PI_STAGES(stages));
 
 p2p_status
@@ -121,7 +117,7 @@ p2pi_channel_method_register(void)
     p2p_status st;
 
     pthread_mutex_lock(&lock);
-    st = is_registered ? P2P_OK : p2p_method_register(&p2pi_method_averager);
+    st = is_registered ? P2P_OK : p2p_method_register(&p2pi_method_channel);
     is_registered = st == P2P_OK;
     pthread_mutex_unlock(&lock);
     return st;

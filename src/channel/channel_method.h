@@ -8,7 +8,7 @@
 #include "base/cursor.h"
 #include "engine/engine.h"
 
-#define P2PI_CHANNEL_METHOD "averager"
+#define P2PI_CHANNEL_METHOD "channel"
 
 /** The messages between this node and another one. */
 typedef struct {

@@ -1,7 +1,6 @@
 #include "choose/candidates.h"
 
 #include "base/host.h"
-#include "choose/masked_choice.h"
 
 #include <p2popt/unstable/choice.h>
 
@@ -156,12 +155,9 @@ p2pi_candidates_visit(const p2pi_situation *situation, p2pi_candidate_fn *visit,
 }
 
 void
-p2pi_candidates_admit_tree(p2pi_situation *situation, const p2p_swarm *swarm)
+p2pi_candidates_admit_tree(p2pi_situation *situation)
 {
-    double seconds;
-
-    if (situation->compressor == NULL && !(situation->flags & P2PI_IF_TOLERATE) &&
-        p2pi_masked_choice(swarm, situation, &seconds) == NULL)
+    if (situation->compressor == NULL && !(situation->flags & P2PI_IF_TOLERATE))
         situation->flags |= P2PI_IF_TREE;
 }
 
@@ -194,7 +190,7 @@ p2p_swarm_candidates(const p2p_swarm *swarm, const p2p_choice *choice, const cha
         return p2pi_fail_null(__func__);
     if ((st = p2pi_situation_find(&situation, swarm, choice)) != P2P_OK)
         return st;
-    p2pi_candidates_admit_tree(&situation, swarm);
+    p2pi_candidates_admit_tree(&situation);
     return method != NULL ? visit_graphs(&situation, &named, list, &self)
                           : p2pi_candidates_visit(&situation, list, &self);
 }

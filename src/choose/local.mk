@@ -1,7 +1,6 @@
 libcore_la_SOURCES += \
 	%D%/candidates.c %D%/candidates.h \
 	%D%/cost_model.c %D%/cost_model.h \
-	%D%/masked_choice.c %D%/masked_choice.h \
 	%D%/ranking.c %D%/ranking.h \
 	%D%/sim_links.c \
 	%D%/situation.c %D%/situation.h \

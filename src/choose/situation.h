@@ -39,7 +39,7 @@ enum {
     P2PI_IF_PROGRAM = 1 << 23,    /* the description has no data */
     P2PI_IF_TOLERATE = 1 << 24,   /* the key tolerate is not 0 */
     P2PI_IF_HARD_TABLE = 1 << 25, /* a regression that needs the summed Hessian */
-    P2PI_IF_TREE = 1 << 26,       /* no masks, no tolerate and no given compressor exclude a spanning tree */
+    P2PI_IF_TREE = 1 << 26,       /* no tolerate and no given compressor exclude a spanning tree */
     P2PI_IF_DOUBLE = 1 << 27      /* the key dtype is f64 */
 };
 

@@ -2,7 +2,6 @@
 #include "base/host.h"
 #include "base/sized.h"
 #include "base/text.h"
-#include "choose/masked_choice.h"
 #include "choose/ranking.h"
 #include "choose/tolerant_choice.h"
 #include "swarm/round_limit.h"
@@ -252,21 +251,6 @@ choose_newton(decision *self)
     return self->status;
 }
 
-static p2p_status
-choose_masked(decision *self, const char *method, double seconds)
-{
-    self->situation.choice.reason[0] = '\0';
-    set(self, "method", method);
-    if (p2pi_situation_topology_is_free(&self->situation))
-        set(self, "topology", "complete");
-    self->best->cost.dense_hop = self->situation.links.latency + seconds;
-    set_timeouts(self);
-    if (!is_given(self, "rounds"))
-        set(self, "report-every", "1");
-    EXPLAIN(self, ", because it has masks: the sites see only sums over all sites");
-    return self->status;
-}
-
 /* The copies of the problem need the edges of the description, so the topology stays. */
 static p2p_status
 choose_admm(decision *self)
@@ -280,16 +264,11 @@ choose_admm(decision *self)
 static p2p_status
 choose(decision *self)
 {
-    double seconds;
-    const char *masked = p2pi_masked_choice(self->swarm, &self->situation, &seconds);
-
     if (p2p_local_table(self->situation.choice.problem) != NULL)
         return choose_admm(self);
-    if (masked != NULL)
-        return choose_masked(self, masked, seconds);
     if (has(self, P2PI_IF_TOLERATE))
         return choose_tolerant(self);
-    p2pi_candidates_admit_tree(&self->situation, self->swarm);
+    p2pi_candidates_admit_tree(&self->situation);
     return suits_newton(self) ? choose_newton(self) : choose_fastest(self);
 }
 

@@ -9,13 +9,6 @@
 
 #include <p2popt/filter.h>
 
-/** The vectors of one stage of a masked run (reduce/masked_route.h). */
-typedef struct {
-    size_t entry_bits; /* on the wire; 0: the run is not masked */
-    double *values;
-    size_t count, capacity;
-} p2pi_share;
-
 typedef struct {
     /* Set before p2pi_comm_init. */
     p2pi_arena *arena;
@@ -25,7 +18,6 @@ typedef struct {
     const p2p_filter *filter;   /* NULL: none */
     uint32_t part;              /* number of the part of the vectors */
     int patient;                /* a hop may close without late neighbours */
-    p2pi_share share;
 
     p2pi_group group;
     p2pi_states states;

@@ -9,8 +9,6 @@ libcore_la_SOURCES += \
 	%D%/hop.c %D%/hop.h \
 	%D%/layered_hop.c %D%/layered_hop.h \
 	%D%/named_state.c %D%/named_state.h \
-	%D%/fixed_point.c %D%/fixed_point.h \
-	%D%/pair_masks.c %D%/pair_masks.h \
 	%D%/pool.c %D%/pool.h \
 	%D%/radio.c %D%/radio.h \
 	%D%/resync.c %D%/resync.h \
@@ -23,7 +21,6 @@ libcore_la_SOURCES += \
 	%D%/gossip/patient_gossip.c %D%/gossip/patient_gossip.h \
 	%D%/reduce/all_reduce.c %D%/reduce/all_reduce.h \
 	%D%/reduce/cut_ring.c %D%/reduce/cut_ring.h \
-	%D%/reduce/masked_route.c %D%/reduce/masked_route.h \
 	%D%/reduce/relayed_mean.c %D%/reduce/relayed_mean.h \
 	%D%/reduce/root_routes.c %D%/reduce/root_routes.h \
 	%D%/reduce/segments.c %D%/reduce/segments.h \

@@ -15,7 +15,6 @@ libcore_la_SOURCES += \
 	%D%/passes.c %D%/passes.h \
 	%D%/profile.c %D%/profile.h \
 	%D%/profile_bytes.c %D%/profile_bytes.h \
-	%D%/profile_shares.c %D%/profile_shares.h \
 	%D%/profile_sum.c %D%/profile_sum.h \
 	%D%/records.h \
 	%D%/reference_levels.c %D%/reference_levels.h \

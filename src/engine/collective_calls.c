@@ -113,8 +113,7 @@ send(p2p_context *m, p2p_collective *c, p2p_view x, int change)
     if (x.data != NULL && (st = check_shape(m, "p2p_send", x, c->shape)) != P2P_OK)
         return st;
     activate(self, c);
-    if (c->used != NULL) /* a masked sum has no messages of its own */
-        c->used->gain = m->dual_gain;
+    c->used->gain = m->dual_gain;
     return c->route->send(c, p2pi_filter_own(c, x), change);
 }
 

@@ -5,7 +5,6 @@
 #include "collective/filtering.h"
 #include "collective/gossip/gossip_route.h"
 #include "collective/gossip/patient_gossip.h"
-#include "collective/reduce/masked_route.h"
 #include "collective/reduce/root_routes.h"
 #include "collective/reduce/summed_route.h"
 #include "collective/tree/tree_route.h"
@@ -191,7 +190,7 @@ new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_co
 static p2p_status
 open_collective(p2pi_part *self, const p2p_collective_config *config, int compresses, p2p_collective **out)
 {
-    const p2pi_route *route = self->comm.share.entry_bits > 0 ? &p2pi_route_masked : route_of(config);
+    const p2pi_route *route = route_of(config);
     p2p_status st = route->fits != NULL ? route->fits(&self->comm, config) : P2P_OK;
     p2p_collective *c;
 

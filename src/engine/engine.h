@@ -6,7 +6,6 @@
  *
  *     SEND, SEND, ...  LISTEN (p2pi_engine_hear for each message, then p2pi_engine_close)
  *
- * In a masked run, a hop has only the task SUM.
  * GRADIENT and TIME can come anywhere before LISTEN. A round has any number of hops, also none. All nodes have the same
  * hops, with the same number of messages. A neighbour is an index into the neighbourhood of this node.
  */
@@ -57,7 +56,6 @@ typedef enum {
     P2PI_TASK_GRADIENT, /* compute the gradient at x into config.gradient, and report it by p2pi_engine_gradient */
     P2PI_TASK_SEND,     /* send `message` to all neighbours */
     P2PI_TASK_LISTEN,   /* receive `number` messages from each neighbour; repeated until p2pi_engine_close */
-    P2PI_TASK_SUM,      /* replace `share` by its masked sum over all nodes, then call p2pi_engine_close */
     P2PI_TASK_TIME,     /* nothing can be done until p2pi_engine_ready, or p2pi_engine_end_step */
     P2PI_TASK_NONE      /* the round is complete */
 } p2pi_task_kind;
@@ -76,7 +74,6 @@ typedef struct {
      */
     const p2pi_message *each;
     const uint8_t *late; /* SEND: 1 for each neighbour that gets no message, because it is late; NULL: none can be */
-    p2p_vec share;       /* SUM: doubles, valid until the hop is closed */
 } p2pi_task;
 
 /** Begin a round. Rounds in between are skipped. */

@@ -36,7 +36,6 @@ typedef struct {
     int timed;                    /* 1: measure the seconds in gradients */
     int paced;                    /* 1: the driver ends the local steps of a round (p2pi_engine_end_step) */
     int patient;                  /* 1: the driver may close a hop without late neighbours */
-    size_t masked_bits;           /* of an entry of a masked sum (P2PI_TASK_SUM); 0: the run is not masked */
     p2pi_pool *pool;              /* shared by engines on one thread; NULL: the engine has its own */
     const p2p_filter *filter;     /* NULL: none */
     size_t part;                  /* minimum bytes of a part of whole layers (part.h); 0: no such parts */

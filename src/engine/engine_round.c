@@ -345,13 +345,6 @@ p2pi_engine_close(p2pi_engine *self)
 static p2p_status
 await_messages(p2pi_engine *self, p2pi_task *task)
 {
-    const p2pi_share *share = &p2pi_first_part(self)->comm.share;
-
-    if (share->count > 0) {
-        task->kind = P2PI_TASK_SUM;
-        task->share = (p2p_vec){ share->values, share->count, P2P_F64 };
-        return P2P_OK;
-    }
     P2PI_ASSERT(self->at.encoded == self->at.end && self->at.part == self->at.end); /* all messages have left */
     if (self->at.handed == 0)
         return close_hop(self);

@@ -142,8 +142,6 @@ start_parts(p2pi_engine *self, p2pi_engine_config config)
 
     if (config.pool == NULL)
         config.pool = self->own_pool;
-    if (config.masked_bits > 0) /* a stage has one sum */
-        config.part = config.chunk = 0;
     if (config.threads == 0 || config.filter != NULL)
         config.threads = 1;
     if (st != P2P_OK ||

@@ -132,7 +132,6 @@ new_part(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec 
                               .method = part->method->entry.name,
                               .filter = config->filter,
                               .patient = config->patient,
-                              .share = { .entry_bits = config->masked_bits },
                               .part = (uint32_t)self->count };
     *out = self->at[self->count++] = part;
     return make_group(&part->comm.group, config, arena);

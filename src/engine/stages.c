@@ -9,7 +9,6 @@ static void
 begin_hop(p2pi_comm *comm)
 {
     p2pi_hop_begin(&comm->hop);
-    comm->share.count = 0;
     if (comm->radio != NULL)
         p2pi_radio_begin(comm->radio, comm->group.round);
 }

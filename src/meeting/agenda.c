@@ -6,7 +6,7 @@
 #include "meeting/offer.h"
 #include "swarm/description.h"
 
-#include <p2popt/unstable/masks.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -97,18 +97,18 @@ find_broken_edge(const p2pi_agenda *self, const p2pi_guest_list *list, const p2p
     return 0;
 }
 
-/* A star needs no edge between guests, but it has no masks. */
+/* A star needs no edge between guests, but a study needs all edges. */
 static p2p_status
 avoid_edge(p2pi_agenda *self, p2pi_guest_list *list, const size_t ends[2])
 {
-    const int is_masked = p2p_swarm_unmasked(self->proposal.preview) == NULL;
+    const bool is_study = self->settings->study != NULL;
 
     if (self->has_tried_star) {
         p2pi_guest_list_report_edge(list, ends[0], ends[1]);
         return P2P_OK;
     }
     self->has_tried_star = 1;
-    if (ends[0] > 0 && !is_masked && !p2pi_swarm_is_given(self->settings, "topology") &&
+    if (ends[0] > 0 && !is_study && !p2pi_swarm_is_given(self->settings, "topology") &&
         make_draft(self, list, "star") == P2P_OK) {
         p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE,
                          "%s and %s cannot reach each other, so the topology is star",
@@ -116,12 +116,10 @@ avoid_edge(p2pi_agenda *self, p2pi_guest_list *list, const size_t ends[2])
         return review_draft(self, list);
     }
     p2pi_guest_list_report_edge(list, ends[0], ends[1]);
-    if (ends[0] > 0)
-        p2pi_meeting_log(
-            self->meeting, P2PI_MEETING_NOTICE,
-            "the topology star needs no such edge%s. For it, the tickets stay valid: end this command by "
-            "SIGTERM, and repeat it with that topology",
-            is_masked ? ", but has no masks" : "");
+    if (ends[0] > 0 && !is_study)
+        p2pi_meeting_log(self->meeting, P2PI_MEETING_NOTICE,
+                         "the topology star needs no such edge. For it, the tickets stay valid: end this command by "
+                         "SIGTERM, and repeat it with that topology");
     return P2P_OK;
 }
 

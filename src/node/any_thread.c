@@ -8,7 +8,6 @@
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/statistics.h>
-#include <p2popt/unstable/study.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <string.h>
 
@@ -95,15 +94,6 @@ p2p_node_solution(const p2p_node *self)
         return (p2p_view){ NULL, 0, P2P_F64 };
     P2PI_TURN(self->turns);
     return p2pi_machine_solution(self->driver.machine);
-}
-
-const p2p_study *
-p2p_node_study(const p2p_node *self)
-{
-    if (self == NULL)
-        return NULL;
-    P2PI_TURN(self->turns);
-    return p2pi_machine_study(self->driver.machine);
 }
 
 const p2p_data *

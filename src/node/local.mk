@@ -19,9 +19,6 @@ libcore_la_SOURCES += \
 	%D%/agreement/optimality.c %D%/agreement/optimality.h \
 	%D%/agreement/roster.c %D%/agreement/roster.h \
 	%D%/agreement/start_values.c %D%/agreement/start_values.h \
-	%D%/agreement/sum_history.c %D%/agreement/sum_history.h \
-	%D%/agreement/summary.h \
-	%D%/agreement/sums.c %D%/agreement/sums.h \
 	%D%/agreement/termination.c %D%/agreement/termination.h \
 	%D%/agreement/tree_reduce.c %D%/agreement/tree_reduce.h \
 	%D%/byzantine/ballot.h \
@@ -61,19 +58,15 @@ libcore_la_SOURCES += \
 	%D%/protocol/estimating.c %D%/protocol/estimating.h \
 	%D%/protocol/holding.c %D%/protocol/holding.h \
 	%D%/protocol/machine.h \
-	%D%/protocol/masked_mode.c %D%/protocol/masked_mode.h \
-	%D%/protocol/masked_start.c %D%/protocol/masked_start.h \
 	%D%/protocol/message_kinds.c %D%/protocol/message_kinds.h \
-	%D%/protocol/mode.h \
 	%D%/protocol/recording.c %D%/protocol/recording.h \
 	%D%/protocol/requests.c %D%/protocol/requests.h \
 	%D%/protocol/returning.c %D%/protocol/returning.h \
+	%D%/protocol/round_ticks.c %D%/protocol/round_ticks.h \
 	%D%/protocol/rounds.c %D%/protocol/rounds.h \
 	%D%/protocol/sitting_out.c %D%/protocol/sitting_out.h \
 	%D%/protocol/start_model.c %D%/protocol/start_model.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
-	%D%/protocol/summaries.c %D%/protocol/summaries.h \
-	%D%/protocol/synchronous_mode.c \
 	%D%/protocol/node_verdict.c %D%/protocol/node_verdict.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/protocol/ticks.c \
@@ -86,10 +79,7 @@ libcore_la_SOURCES += \
 	%D%/tables/column_statistics.c %D%/tables/column_statistics.h \
 	%D%/tables/guarding.c \
 	%D%/tables/loading.c \
-	%D%/tables/masked_pooling.c \
 	%D%/tables/robust_columns.c %D%/tables/robust_columns.h \
-	%D%/tables/roll_call.c %D%/tables/roll_call.h \
 	%D%/tables/rows_digest.c %D%/tables/rows_digest.h \
-	%D%/tables/studying.c \
 	%D%/tables/tables.c %D%/tables/tables.h %D%/tables/tables_state.h \
 	%D%/tables/weights.c

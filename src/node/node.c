@@ -74,9 +74,8 @@ is_local_failure(const p2p_swarm *swarm, p2p_status status)
     return (swarm->values.shard.traits & P2P_SPEC_OWN_TABLES) || (status != P2P_EINVAL && status != P2P_ENOTSUP);
 }
 
-/* Returns the status, and keeps the last error. */
-static p2p_status
-withdraw(const p2p_node_config *config, p2p_status status, p2pi_cause cause)
+p2p_status
+p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_cause cause)
 {
     char error[1024];
 
@@ -96,7 +95,7 @@ open_link(p2p_node *self, const p2p_node_config *config)
     if (st != P2P_OK)
         return st;
     if ((st = p2pi_machine_guard(self->driver.machine, config, &cause)) != P2P_OK)
-        return withdraw(config, st, cause);
+        return p2pi_node_withdraw(config, st, cause);
     st = p2pi_drive_open(&self->driver, config, NULL);
     return st == P2P_OK ? st : p2pi_fail_context(st, "node %zu", config->rank);
 }
@@ -142,7 +141,7 @@ set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_
     if ((st = p2pi_turns_new(&self->turns)) != P2P_OK ||
         (st = make_machine(self, *config, network == NULL)) != P2P_OK ||
         (st = p2pi_machine_health_record(self->driver.machine)) != P2P_OK)
-        return network == NULL ? withdraw(config, st, P2PI_NO_CAUSE) : st;
+        return network == NULL ? p2pi_node_withdraw(config, st, P2PI_NO_CAUSE) : st;
     if (network != NULL)
         return p2pi_drive_join(&self->driver, config, network);
     if ((st = open_link(self, config)) != P2P_OK)
@@ -185,7 +184,7 @@ p2p_node_withdraw(const p2p_node_config *given, p2p_status status)
     p2p_node_config config;
 
     if (p2pi_config_take(&config, given) == P2P_OK)
-        withdraw(&config, status, P2PI_NO_CAUSE);
+        p2pi_node_withdraw(&config, status, P2PI_NO_CAUSE);
 }
 
 p2p_status

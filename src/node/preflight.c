@@ -141,7 +141,9 @@ p2pi_preflight(const p2p_node_config *config)
     struct stat file;
     p2p_status st;
 
-    if (config->problem != NULL || config->swarm->study != NULL || v->data.s[0] == '\0')
+    if (config->swarm->study != NULL) /* it has no method, and p2p_node_disclose tests its table */
+        return P2P_OK;
+    if (config->problem != NULL || v->data.s[0] == '\0')
         return rehearse(*config, config->problem);
     if ((st = p2pi_origin_find(&origin, v->data.s)) == P2P_EIO)
         return p2p_fail(

@@ -9,7 +9,6 @@
 #include "swarm/description.h"
 #include "swarm/round_limit.h"
 
-#include <p2popt/unstable/masks.h>
 #include <p2popt/unstable/privacy.h>
 #include <p2popt/unstable/study.h>
 #include <p2popt/unstable/swarm_details.h>
@@ -73,7 +72,7 @@ write_sums(FILE *out, const p2pi_profile *profile, size_t i)
 }
 
 static void
-write_readable(FILE *out, const p2pi_site *site, int is_masked)
+write_readable(FILE *out, const p2pi_site *site)
 {
     const p2pi_profile *profile = &site->scan->profile;
 
@@ -83,8 +82,7 @@ write_readable(FILE *out, const p2pi_site *site, int is_masked)
     for (size_t i = 0; i < profile->count; i++) {
         fprintf(out, "  %s: ", p2pi_profile_mention(profile, i).s);
         write_levels(out, profile, i);
-        if (!is_masked)
-            write_sums(out, profile, i);
+        write_sums(out, profile, i);
         fputc('\n', out);
     }
     fputs("  warnings that a column differs from the other sites: the column and the kind, without numbers\n"
@@ -92,67 +90,20 @@ write_readable(FILE *out, const p2pi_site *site, int is_masked)
           out);
 }
 
-/* A column with one value is probably a site effect. */
-static void
-write_constant_columns(FILE *out, const p2pi_scan *scan)
-{
-    const p2pi_profile *profile = &scan->profile;
-
-    for (size_t i = 1; i < profile->count; i++)
-        if (profile->columns[i].level_count == 1 ||
-            (profile->columns[i].count > 0 && profile->columns[i].squares == 0))
-            fprintf(out, "  %s has one value here, so it can reveal the sums of all rows of this site\n",
-                    p2pi_profile_mention(profile, i).s);
-}
-
-static long long
-most_rounds(const p2pi_description *v, long long usual)
-{
-    return v->rounds != P2P_AUTO_INT ? v->rounds : usual;
-}
-
-static void
-write_masked(FILE *out, const p2pi_site *site)
-{
-    fprintf(out,
-            "These numbers leave with masks, so that only their sums over all %zu sites can be read:\n"
-            "  for each column: the number of values, their sum, their sum of squares, and the rows of each level\n"
-            "  in each of at most %lld rounds: the loss, the gradient and the Hessian\n",
-            p2p_swarm_size(site->swarm), most_rounds(&site->swarm->values, P2PI_MASKED_ROUNDS));
-    fputs(
-        "The masks have these exceptions:\n"
-        "  the sums of a column or a level that only this site has, such as a site effect, are those of this site\n",
-        out);
-    write_constant_columns(out, site->scan);
-    fputs("  a model to start from is readable if no other site has one\n", out);
-    fputs("  each member can subtract its own share, and all other members together can compute that of this site\n",
-          out);
-}
-
-static void
-write_unmasked(FILE *out, const p2pi_site *site, const char *why)
-{
-    const p2pi_description *v = &site->swarm->values;
-
-    fprintf(out,
-            "The run has no masks, because %s. They can therefore also read these numbers of this site:\n"
-            "  the smoothness and the convexity of its loss\n"
-            "  in each of at most %lld rounds: the vectors of the method %s, such as models, gradients or Hessians\n"
-            "  its loss, its gradient in checks of the tolerance, and its loss and accuracy in the status\n",
-            why, most_rounds(v, p2pi_checked_rounds(v)), v->method.s);
-    fputs("A neighbour may compute rows of this site from these numbers.\n", out);
-}
-
 static void
 write_other_run(FILE *out, const p2pi_site *site)
 {
-    const char *unmasked = p2p_swarm_unmasked(site->swarm);
+    const p2pi_description *v = &site->swarm->values;
+    const long long rounds = v->rounds != P2P_AUTO_INT ? v->rounds : p2pi_checked_rounds(v);
 
-    write_readable(out, site, unmasked == NULL);
-    if (unmasked == NULL)
-        write_masked(out, site);
-    else
-        write_unmasked(out, site, unmasked);
+    write_readable(out, site);
+    fprintf(out,
+            "The run is no study, and has no masks. They can therefore also read these numbers of this site:\n"
+            "  the smoothness and the convexity of its loss\n"
+            "  in each of at most %lld rounds: the vectors of the method %s, such as models, gradients or Hessians\n"
+            "  its loss, its gradient in checks of the tolerance, and its loss and accuracy in the status\n",
+            rounds, v->method.s);
+    fputs("A neighbour may compute rows of this site from these numbers.\n", out);
 }
 
 /* ---- a study */

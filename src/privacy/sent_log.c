@@ -6,7 +6,7 @@
 #include "wire/short_header.h"
 
 #include <errno.h>
-#include <p2popt/unstable/masks.h>
+#include <p2popt/unstable/study.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -68,10 +68,10 @@ begin_line(FILE *file)
 static int
 write_start(FILE *file, const p2p_swarm *swarm, size_t rank, const char *disclosure)
 {
-    json_t *start = json_pack("{s:s, s:s, s:I, s:b, s:o, s:o, s:o}", "time", format_time(time(NULL)).s, "event",
-                              "start", "rank", (json_int_t)rank, "masked", p2p_swarm_unmasked(swarm) == NULL, "data",
-                              json_text(p2p_swarm_get(swarm, "data")), "sites", sites_of(swarm), "disclosure",
-                              json_text(disclosure));
+    json_t *start = json_pack(
+        "{s:s, s:s, s:I, s:b, s:o, s:o, s:o}", "time", format_time(time(NULL)).s, "event", "start", "rank",
+        (json_int_t)rank, "masked", p2p_swarm_study(swarm) != NULL && p2p_swarm_size(swarm) > 2, "data",
+        json_text(p2p_swarm_get(swarm, "data")), "sites", sites_of(swarm), "disclosure", json_text(disclosure));
     char *line = json_dumps(start, JSON_COMPACT);
     int written;
 
@@ -137,31 +137,37 @@ tally_of(p2pi_sent_log *self, size_t receiver, p2pi_kind kind)
     return &self->of[receiver < self->nodes ? receiver : self->nodes][kind];
 }
 
-int
-p2pi_sent_log_announce(p2pi_sent_log *self, size_t receiver, const uint8_t *message, size_t len)
+static bool
+announce(p2pi_sent_log *self, size_t receiver, const uint8_t *message, size_t len)
 {
-    p2pi_kind kind;
-    message_tally *t;
+    const p2pi_kind kind = kind_of(message, len);
+    message_tally *t = tally_of(self, receiver, kind);
 
-    if (self == NULL || (t = tally_of(self, receiver, kind = kind_of(message, len)))->is_announced)
-        return 1;
+    if (t->is_announced)
+        return true;
     t->is_announced = write_line(self, "first", receiver, kind,
                                  may_depend_on_rows(kind) ? "\"from_rows\":true" : "\"from_rows\":false");
     return t->is_announced || kind == P2PI_BYE || kind == P2PI_NOTICE;
 }
 
-void
-p2pi_sent_log_count(p2pi_sent_log *self, size_t receiver, const uint8_t *message, size_t len, size_t sent)
+static void
+count_message(p2pi_sent_log *self, size_t receiver, const uint8_t *message, size_t len, size_t sent)
 {
-    message_tally *t;
+    message_tally *t = tally_of(self, receiver, kind_of(message, len));
 
-    if (self == NULL)
-        return;
-    t = tally_of(self, receiver, kind_of(message, len));
     t->last = time(NULL);
     if (t->count++ == 0)
         t->first = t->last;
     t->bytes += sent;
+}
+
+bool
+p2pi_sent_log_note(void *log, size_t receiver, const uint8_t *message, size_t len, size_t sent)
+{
+    if (sent == 0)
+        return announce(log, receiver, message, len);
+    count_message(log, receiver, message, len, sent);
+    return true;
 }
 
 void

@@ -6,6 +6,7 @@
 #define P2PI_SENT_LOG_H
 
 #include <p2popt/swarm.h>
+#include <stdbool.h>
 
 typedef struct p2pi_sent_log p2pi_sent_log;
 
@@ -17,16 +18,13 @@ p2p_status p2pi_sent_log_open(p2pi_sent_log **out, const char *path, const p2p_s
 #define P2PI_REQUESTER SIZE_MAX
 
 /**
- * Call this before a message is sent. The first message of each kind to each receiver gets a line at once, so a node
- * that is killed leaves a complete list.
+ * Call this before a message is sent, with `sent` 0, and afterwards with its bytes on the network. The first message of
+ * each kind to each receiver gets a line at once, so a node that is killed leaves a complete list.
  *
- * @param self NULL: there is no log.
- * @return 0, with errno, if that line cannot be written. The message must then not be sent. A bye and a withdrawal
+ * @return false, with errno, if that line cannot be written. The message must then not be sent. A bye and a withdrawal
  *         are always sent, so that a site with a full disk can report it.
  */
-int p2pi_sent_log_announce(p2pi_sent_log *self, size_t receiver, const uint8_t *message, size_t len);
-/** Call this after the link has taken the message. sent: its bytes on the network. */
-void p2pi_sent_log_count(p2pi_sent_log *self, size_t receiver, const uint8_t *message, size_t len, size_t sent);
+bool p2pi_sent_log_note(void *log, size_t receiver, const uint8_t *message, size_t len, size_t sent);
 
 /** Append the totals of the messages since the last call. self may be NULL. */
 void p2pi_sent_log_sum_up(p2pi_sent_log *self);

@@ -11,17 +11,11 @@ p2pi_sent_log_open(p2pi_sent_log **out, const char *path, const p2p_swarm *swarm
     return p2p_fail(P2P_ENOTSUP, "sent log %s: " P2PI_LEFT_OUT("JSON", "--enable-formats"), path);
 }
 
-int
-p2pi_sent_log_announce(p2pi_sent_log *self, size_t receiver, const uint8_t *message, size_t len)
+bool
+p2pi_sent_log_note(void *log, size_t receiver, const uint8_t *message, size_t len, size_t sent)
 {
-    (void)self, (void)receiver, (void)message, (void)len;
-    return 1;
-}
-
-void
-p2pi_sent_log_count(p2pi_sent_log *self, size_t receiver, const uint8_t *message, size_t len, size_t sent)
-{
-    (void)self, (void)receiver, (void)message, (void)len, (void)sent;
+    (void)log, (void)receiver, (void)message, (void)len, (void)sent;
+    return true;
 }
 
 void

@@ -4,57 +4,52 @@
 #include "swarm/catalogue.h"
 #include "swarm/description.h"
 
-#include <p2popt/unstable/masks.h>
-
 static void
-add_reason(p2pi_consent *self, const char *reason, const char *detail, const char *consequence)
+add_reason(p2pi_consent *self, const char *reason, const char *consequence)
 {
-    p2pi_text_append(self->why, sizeof self->why, "%s%s%s, so %s", self->why[0] != '\0' ? "; " : "", reason, detail,
+    p2pi_text_append(self->why, sizeof self->why, "%s%s, so %s", self->why[0] != '\0' ? "; " : "", reason,
                      consequence);
 }
 
 static void
-find_for_study(p2pi_consent *out, const p2pi_site *site, const char *unmasked)
+find_for_study(p2pi_consent *out, const p2pi_site *site)
 {
+    const size_t old_members = p2pi_swarm_old_members(site->swarm);
+
     if (site->study->study->is_exact)
-        add_reason(out, "the study asks for exact sums", "",
+        add_reason(out, "the study asks for exact sums",
                    "this site neither tests nor blurs them, and the other sites may compute its rows");
     if (site->record->predecessor != NULL)
-        add_reason(out, "the table has changed since an earlier study", "",
+        add_reason(out, "the table has changed since an earlier study",
                    "this site cannot test both studies together, and the other sites may compute the rows in which "
                    "they differ");
-    if (unmasked != NULL)
-        add_reason(out, "the run has no masks, because ", unmasked,
+    if (p2p_swarm_size(site->swarm) == 2)
+        add_reason(out, "there are only two sites",
                    "the other site can compute the counts and the sums of this site alone");
+    else if (old_members > 0 && site->rank >= old_members)
+        add_reason(out, "this site is new in this generation",
+                   "the earlier members can compute sums of the new sites as the difference of the two generations");
+}
+
+static void
+find_for_other_run(p2pi_consent *out, const p2pi_site *site)
+{
+    add_reason(out, "the run is no study and has no masks",
+               "the neighbours will see the column sums and the gradients or Hessians of this site, from which they "
+               "may compute its rows");
+    if (p2pi_method_row(&site->swarm->values.method)->traits & P2P_METHOD_SKETCHES)
+        add_reason(out, "the method sends sketches of the Hessian",
+                   "the neighbours will learn more about the rows than from gradients");
 }
 
 void
 p2pi_consent_find(p2pi_consent *out, const p2pi_site *site)
 {
-    const char *unmasked = p2p_swarm_unmasked(site->swarm);
-    const size_t old_members = p2pi_swarm_old_members(site->swarm);
-
     *out = (p2pi_consent){ "" };
-    if (p2p_swarm_size(site->swarm) == 1)
-        return;
     if (site->study != NULL)
-        find_for_study(out, site, unmasked);
-    else if (unmasked != NULL)
-        add_reason(out, "the run has no masks, because ", unmasked,
-                   "the neighbours will see the column sums and the gradients or Hessians of this site, from which "
-                   "they may compute its rows");
-    else
-        add_reason(
-            out, "the run is no study", "",
-            "its sums are exact and this site does not test them: the other sites may compute single rows, such "
-            "as a row that is alone in a pair of levels, that another run leaves out, or that a penalty, a loss "
-            "or a model to start from singles out");
-    if (site->study == NULL && (p2pi_method_row(&site->swarm->values.method)->traits & P2P_METHOD_SKETCHES))
-        add_reason(out, "the method sends sketches of the Hessian", "",
-                   "the neighbours will learn more about the rows than from gradients");
-    if (unmasked == NULL && old_members > 0 && site->rank >= old_members)
-        add_reason(out, "this site is new in this generation", "",
-                   "the earlier members can compute sums of the new sites as the difference of the two generations");
+        find_for_study(out, site);
+    else if (p2p_swarm_size(site->swarm) > 1)
+        find_for_other_run(out, site);
 }
 
 p2p_status

@@ -5,7 +5,6 @@
 #include "problem/problems.h"
 #include "swarm/description.h"
 
-#include <p2popt/unstable/masks.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 
@@ -15,7 +14,7 @@ typedef struct {
 
 static const p2p_option options[] = {
     { "rows", P2P_OPT_INT, "11", "1", "1e9", "minimum rows", offsetof(limits_param, rows) },
-    { "sites", P2P_OPT_INT, "auto", "1", "1e9", "minimum sites", offsetof(limits_param, sites) },
+    { "sites", P2P_OPT_INT, "1", "1", "1e9", "minimum sites", offsetof(limits_param, sites) },
     { "level-rows", P2P_OPT_INT, "3", "1", "1e9", "minimum rows of a level", offsetof(limits_param, level_rows) },
     { "sums", P2P_OPT_INT, "200", "0", "1e9", "maximum sums of all studies of the table",
       offsetof(limits_param, sums) },
@@ -23,7 +22,7 @@ static const p2p_option options[] = {
 };
 static const p2p_entry entry = { "limits", "the limits of a site", "", options, sizeof(limits_param) };
 
-/* A single node sends nothing. Fewer than three sites have no masks, so the consent covers their number. */
+/* A single node sends nothing. Two sites always need the consent, so the default allows any number. */
 p2p_status
 p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site)
 {
@@ -40,10 +39,7 @@ p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int 
     out->rows = (size_t)given.rows;
     out->level_rows = (size_t)given.level_rows;
     out->sums = (size_t)given.sums;
-    if (given.sites != P2P_AUTO_INT)
-        out->sites = (size_t)given.sites;
-    else
-        out->sites = p2p_swarm_unmasked(config->swarm) != NULL ? 1 : 3;
+    out->sites = (size_t)given.sites;
     return P2P_OK;
 }
 
@@ -103,7 +99,7 @@ check_rows(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *bre
                     self->rows);
 }
 
-/* The names of columns and levels leave without masks. The error does not have the level. */
+/* The names of columns and levels leave the site. The error does not have the level. */
 static p2p_status
 check_names(const p2pi_site_limits *self, const p2pi_scan *scan, p2pi_breach *breach)
 {

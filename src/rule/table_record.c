@@ -217,14 +217,14 @@ find_predecessor(p2pi_table_record *self, const char *records)
 
 /* A relative path would depend on the folder of the run, so the XDG Base Directory Specification ignores it. */
 static p2p_status
-find_records(record_path *out)
+find_state_folder(record_path *out, const char *name)
 {
     const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
 
     if (state != NULL && state[0] == '/')
-        *out = path_in(state, "p2popt/records");
+        *out = path_in(path_in(state, "p2popt").s, name);
     else if (home != NULL && home[0] == '/')
-        *out = path_in(home, ".local/state/p2popt/records");
+        *out = path_in(path_in(home, ".local/state/p2popt").s, name);
     else
         return p2p_fail(P2P_EIO, "a study needs a folder for the record of its table: expected HOME to be set");
     return P2P_OK;
@@ -239,7 +239,7 @@ read_record(p2pi_table_record *self, const char *data)
 
     if (sodium_init() < 0)
         return p2p_fail(P2P_EIO, "libsodium cannot start");
-    if ((st = find_records(&records)) != P2P_OK || (st = p2pi_origin_find(&origin, data)) != P2P_OK ||
+    if ((st = find_state_folder(&records, "records")) != P2P_OK || (st = p2pi_origin_find(&origin, data)) != P2P_OK ||
         (st = p2pi_table_marks_read(&self->marks, &origin)) != P2P_OK)
         return st;
     p2pi_text_append(prefix.s, sizeof prefix.s, "%s:%.*s%s", origin.format->entry.name, (int)origin.options.len,
@@ -360,4 +360,59 @@ p2pi_table_record_draw(const p2pi_table_record *self, const p2pi_question *quest
     memcpy(input, question, sizeof *question);
     memcpy(input + sizeof *question, &index, sizeof index);
     crypto_generichash((uint8_t *)words, 2 * sizeof *words, input, sizeof input, self->secret, sizeof self->secret);
+}
+
+/* ---- pins */
+
+static p2p_status
+find_pin(record_path *out, const p2pi_table_pin *pin)
+{
+    record_path folder = { "" };
+    const p2p_status st = find_state_folder(&folder, "pins");
+
+    *out = path_of_digest(folder.s, pin->name, "");
+    return st;
+}
+
+p2p_status
+p2pi_table_pin_check(const p2pi_table_pin *self)
+{
+    record_path path;
+    uint8_t *digest;
+    size_t len;
+    p2p_status st = find_pin(&path, self);
+
+    if (st != P2P_OK || (access(path.s, F_OK) != 0 && errno == ENOENT) ||
+        (st = p2pi_file_read(path.s, LINE_BYTES, &digest, &len)) != P2P_OK)
+        return st;
+    if (len != sizeof self->digest || memcmp(digest, self->digest, len) != 0)
+        st = p2p_fail(P2P_EREFUSED,
+                      "the table has changed since this study began, and further sums would reveal the difference: "
+                      "restore the table, or delete %.300s to begin with the new one",
+                      path.s);
+    free(digest);
+    return st;
+}
+
+p2p_status
+p2pi_table_pin_set(const p2pi_table_pin *self)
+{
+    record_path path;
+    p2pi_new_file file;
+    p2p_status st = p2pi_table_pin_check(self);
+
+    if (st != P2P_OK || (st = find_pin(&path, self)) != P2P_OK || access(path.s, F_OK) == 0 ||
+        (st = make_folder(path)) != P2P_OK || (st = p2pi_file_begin(&file, path.s, 0600)) != P2P_OK)
+        return st;
+    fwrite(self->digest, 1, sizeof self->digest, file.stream);
+    return p2pi_file_commit(&file);
+}
+
+void
+p2pi_table_pin_remove(const p2pi_table_pin *self)
+{
+    record_path path;
+
+    if (find_pin(&path, self) == P2P_OK)
+        unlink(path.s);
 }

@@ -60,4 +60,21 @@ p2p_status p2pi_table_record_count(p2pi_table_record *self, const p2pi_question 
 void p2pi_table_record_draw(const p2pi_table_record *self, const p2pi_question *question, uint64_t index,
                             uint64_t words[2]);
 
+/* ---- pins */
+
+/**
+ * A pin binds a site to one table until a study is complete. The sums before and after a restart would otherwise reveal
+ * the difference between two tables. It is a file in $XDG_STATE_HOME/p2popt/pins.
+ */
+typedef struct {
+    uint8_t name[P2PI_RECORD_DIGEST];   /* of the study, its members and the site */
+    uint8_t digest[P2PI_RECORD_DIGEST]; /* of the table */
+} p2pi_table_pin;
+
+/** P2P_EREFUSED: the pin of this name has another digest. P2P_EIO. */
+p2p_status p2pi_table_pin_check(const p2pi_table_pin *self);
+/** Check the pin, and write it to the disk. */
+p2p_status p2pi_table_pin_set(const p2pi_table_pin *self);
+void p2pi_table_pin_remove(const p2pi_table_pin *self);
+
 #endif

@@ -6,5 +6,4 @@ libcore_la_SOURCES += \
 	%D%/share_table.c %D%/share_table.h \
 	%D%/sim_run.c %D%/sim_run.h \
 	%D%/simulator.c \
-	%D%/study_rehearsal.c \
 	%D%/swarm_run.c

@@ -56,9 +56,6 @@ int p2pi_swarm_is_given(const p2p_swarm *self, const char *key);
 /** Returns the size of the previous generation, whose nodes have the first ranks. 0: there is none. */
 size_t p2pi_swarm_old_members(const p2p_swarm *self);
 
-/** P2P_EINVAL unless the keys allow masked sums. Two sites have masks too, although these hide nothing from them. */
-p2p_status p2pi_swarm_check_study(const p2p_swarm *self);
-
 /** Build the layout, unless it exists. */
 p2p_status p2pi_swarm_layout(p2p_swarm *self);
 

@@ -5,7 +5,6 @@ libcore_la_SOURCES += \
 	%D%/description.h \
 	%D%/granularity.c %D%/granularity.h \
 	%D%/layout.c %D%/layout.h \
-	%D%/masking.c \
 	%D%/node_list.c \
 	%D%/node_names.c %D%/node_names.h \
 	%D%/plugins.c %D%/plugins.h \

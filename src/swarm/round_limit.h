@@ -8,7 +8,6 @@
 
 enum {
     P2PI_USUAL_ROUNDS = 1000,
-    P2PI_MASKED_ROUNDS = 200,     /* each round discloses sums, and Newton's method needs few */
     P2PI_CHECKED_ROUNDS = 100000, /* an exact method that optimality checks end */
     P2PI_HOPELESS_ROUNDS = 10000  /* from here on, such a run also ends if its figure no longer falls */
 };

@@ -364,9 +364,7 @@ p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
 p2p_status
 p2p_swarm_set_study(p2p_swarm *self, const char *origin, const char *text)
 {
-    static const char *const masked[][2] = { { "shard", "own" },
-                                             { "topology", "complete" },
-                                             { "method", "proximal-newton" } };
+    static const char *const usual[][2] = { { "shard", "own" }, { "topology", "complete" } };
     p2p_status st = origin != NULL ? fixed(self) : p2pi_fail_null(__func__);
     char *copy;
 
@@ -374,9 +372,9 @@ p2p_swarm_set_study(p2p_swarm *self, const char *origin, const char *text)
         return st;
     free(self->study);
     self->study = copy;
-    for (size_t i = 0; i < sizeof masked / sizeof *masked && st == P2P_OK; i++)
-        if (!p2pi_swarm_is_given(self, masked[i][0]))
-            st = p2p_swarm_set(self, masked[i][0], masked[i][1]);
+    for (size_t i = 0; i < sizeof usual / sizeof *usual && st == P2P_OK; i++)
+        if (!p2pi_swarm_is_given(self, usual[i][0]))
+            st = p2p_swarm_set(self, usual[i][0], usual[i][1]);
     return st;
 }
 
@@ -641,6 +639,28 @@ check_min_nodes(const p2p_swarm *self)
     return P2P_OK;
 }
 
+/* A study makes sums over all sites, and needs no other key of a run. */
+static p2p_status
+check_study(const p2p_swarm *self)
+{
+    static const char *const unused[] = { "method", "compressor", "layer", "aggregator", "tolerate", "channel" };
+
+    if (!(self->values.shard.traits & P2P_SPEC_OWN_TABLES))
+        return p2p_fail(P2P_EINVAL, "shard %s: a study expects shard own", self->values.shard.s);
+    if (self->count < 2)
+        return p2p_fail(P2P_EINVAL, "a study of one site: expected at least two, or a rehearsal");
+    if (!p2pi_graph_is_complete(self->layout->topology))
+        return p2p_fail(P2P_EINVAL, "topology %s: a study expects a complete graph", self->values.topology.s);
+    if (self->values.min_nodes > 0 && (size_t)self->values.min_nodes < self->count)
+        return p2p_fail(P2P_EINVAL, "min-nodes %lld: a study expects all %zu sites",
+                        (long long)self->values.min_nodes, self->count);
+    for (size_t i = 0; i < sizeof unused / sizeof *unused; i++)
+        if (!p2pi_option_is_usual(p2pi_option_find(keys, p2pi_span_of(unused[i])), &self->values))
+            return p2p_fail(P2P_EINVAL, "%s %s does nothing in a study: leave out this key", unused[i],
+                            p2p_swarm_get(self, unused[i]));
+    return P2P_OK;
+}
+
 /* Only the graph shows whether a topology with another name is complete. */
 static p2p_status
 check_layout(p2p_swarm *self)
@@ -652,7 +672,7 @@ check_layout(p2p_swarm *self)
         return p2pi_swarm_blame(self, key, st);
     if (check_min_nodes(self) != P2P_OK)
         return p2pi_swarm_blame(self, "min-nodes", P2P_EINVAL);
-    return self->study != NULL ? p2pi_swarm_check_study(self) : P2P_OK;
+    return self->study != NULL ? check_study(self) : P2P_OK;
 }
 
 p2p_status

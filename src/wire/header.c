@@ -31,7 +31,6 @@ static const char *const names[P2PI_KIND_END] = {
     [P2PI_COLUMNS] = "columns",
     [P2PI_NOTICE] = "notice",
     [P2PI_ROSTER] = "roster",
-    [P2PI_SUM] = "sum",
 };
 
 const char *

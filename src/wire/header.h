@@ -45,7 +45,6 @@ typedef enum {
     P2PI_COLUMNS,       /* names, levels and sums of the columns (node/tables/column_statistics.h) */
     P2PI_NOTICE,        /* flooded: a stop, a missing node or a withdrawal (node/membership/notices.h) */
     P2PI_ROSTER,        /* the nodes that begin the run (node/agreement/roster.h) */
-    P2PI_SUM,           /* a share or a result of a sum over all nodes (node/agreement/sums.h) */
     P2PI_KIND_END
 } p2pi_kind;
 

@@ -5,6 +5,5 @@ libcore_la_SOURCES += \
 	%D%/hello.c %D%/hello.h \
 	%D%/identity.c \
 	%D%/leb128.h \
-	%D%/sum_message.c %D%/sum_message.h \
 	%D%/short_header.c %D%/short_header.h \
 	%D%/signing_keys.c %D%/signing_keys.h

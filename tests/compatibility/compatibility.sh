@@ -58,11 +58,9 @@ agree() {
 
 same_handshake() { begin "$1" $saved "$1.short" >out && lines handshake out | diff "$1.handshake" -; }
 
-# A masked run checks its table against the checkpoint, and then repeats all rounds.
 resumes() {
-    grep -qx 'masks: yes' "$1.handshake" && first=1 || first=$((saved + 1))
     begin "$1" $rounds "$1.whole" >unbroken && resume "$1" >resumed &&
-        is "$(lines report resumed | head -n 1)" $first "first round" &&
+        is "$(lines report resumed | head -n 1)" $((saved + 1)) "first round" &&
         lines solution unbroken | sort >expected && lines solution resumed | sort >found && agree expected found
 }
 

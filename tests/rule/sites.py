@@ -158,16 +158,14 @@ def test_no_rows_are_held_out():
 def test_one_missing_number_is_not_imputed_without_the_consent():
     make_sites(lambda table: table["pressure"].put(17, 203))
     imputing = ["csv:missing=mean,na=203:t.csv", "--label", "ill"]
-    refuses("no study, so its sums are exact.*--yes does not", imputing, others=CONSENT)
+    refuses("no study and has no masks.*--yes does not", imputing, others=CONSENT)
     assert runs(["csv:na=203:t.csv", "--label", "ill"])["left_out"] == 1
 
 
 def test_a_model_to_start_from_needs_the_consent():
     make_sites()
     subprocess.run([TOOL, "solve", *SHORT, "--output", "old"], cwd="a", check=True, capture_output=True)
-    refuses(
-        "a model to start from singles out.*--yes does not", [*SHORT, "--start", "old/model.json"], others=CONSENT
-    )
+    refuses("no study and has no masks.*--yes does not", [*SHORT, "--start", "old/model.json"], others=CONSENT)
 
 
 def test_exact_sums_need_the_consent():

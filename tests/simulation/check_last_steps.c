@@ -12,20 +12,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { SITES = 3, STEPS = 14, ROUND_TIMEOUT = 10, SHORT = 5, PATIENCE = 180 /* seconds */, LOG_BYTES = 1 << 14 };
+enum { SITES = 3, STEPS = 14, SHORT = 5, PATIENCE = 180 /* seconds */, LOG_BYTES = 1 << 14 };
 
 typedef enum { KILL, INTERRUPT, CUT, MUTE, FAULTS } fault_kind;
 
-static const struct {
-    const char *topology;
-    int is_masked;
-} swarms[] = { { "complete", 1 }, { "star", 0 } };
+static const char *const topologies[] = { "complete", "star" };
 
 typedef struct {
     double started, result_at, ended_at; /* NaN: not yet */
-    uint32_t round;
-    double x[FEATURES];
-    char log[LOG_BYTES]; /* of its last start, with the error */
+    char log[LOG_BYTES];                 /* of its last start, with the error */
 } site_view;
 
 typedef struct {
@@ -97,7 +92,6 @@ on_report(void *user, const p2p_report *report)
     if (report->end != P2P_END_TOLERANCE)
         return;
     s->result_at = cluster_now(&t->cluster);
-    memcpy(s->x, report->x.data, sizeof s->x);
 }
 
 static void
@@ -111,7 +105,7 @@ start(trial *t, size_t rank)
                                      .on_log = on_log,
                                      .user = t };
 
-    t->of[rank] = (site_view){ cluster_now(&t->cluster), NAN, NAN, .round = 0 };
+    t->of[rank] = (site_view){ cluster_now(&t->cluster), NAN, NAN, "" };
     ck_ok(p2p_simulator_node(t->cluster.simulator, &t->cluster.node[rank], &config));
     p2pi_sim_set_fate(t->cluster.node[rank]->driver.simulated.network, fate, t);
 }
@@ -143,7 +137,6 @@ attend(trial *t, size_t rank)
         disturb(t);
     while (t->cluster.node[rank] != NULL && event.kind != P2P_EVENT_WAIT) {
         ck_ok(p2p_node_step(t->cluster.node[rank], &event));
-        t->of[rank].round = event.round;
         if (event.kind != P2P_EVENT_END)
             continue;
         t->of[rank].ended_at = cluster_now(&t->cluster);
@@ -171,7 +164,7 @@ new_trial(size_t kind, size_t victim)
 
         snprintf(data, sizeof data, "csv:label=y:%zu.csv", i);
         ck_ok(cluster_describe(&t->swarms[i], SITES,
-                               (const char *const[]){ "method", "proximal-newton", "topology", swarms[kind].topology,
+                               (const char *const[]){ "method", "proximal-newton", "topology", topologies[kind],
                                                       "problem", TABLE_PROBLEM, "data", data, "shard", "own",
                                                       "connect-timeout", "14d", NULL }));
     }
@@ -206,22 +199,18 @@ demand(const trial *t, size_t rank, int holds, const char *what)
                      t->length, t->step, rank, what, t->of[rank].log);
 }
 
-/* Without masks, the other sites may finish without the victim. Their model is then that of their own rows. */
+/* The other sites may finish without the victim. Their model is then that of their own rows. */
 static void
-check_site(const trial *t, const trial *calm, size_t rank, int is_masked)
+check_site(const trial *t, size_t rank)
 {
     const site_view *s = &t->of[rank];
-    const int has_restarted = rank == t->victim && t->has_restarted;
 
     if (isnan(s->result_at)) {
         demand(t, rank, strstr(s->log, "for the model") || strstr(s->log, "no neighbour is left after"),
                "has no advice");
-        demand(t, rank, !is_masked || t->length > SHORT || has_restarted, "has lost the model by a short fault");
-        demand(t, rank, !is_masked || s->round < calm->of[rank].round, "withholds its final model");
         return;
     }
-    demand(t, rank, !is_masked || memcmp(s->x, calm->of[0].x, sizeof s->x) == 0, "has another model");
-    demand(t, rank, s->ended_at <= s->result_at + 2 * ROUND_TIMEOUT + 1, "serves for too long");
+    demand(t, rank, s->ended_at <= s->result_at + 1, "stays after its result");
 }
 
 START_TEST(each_site_has_the_model_or_says_what_to_do)
@@ -239,7 +228,7 @@ START_TEST(each_site_has_the_model_or_says_what_to_do)
         t->step = calm->messages - 1 - k / 2 / FAULTS;
         run_trial(t);
         for (size_t rank = 0; rank < SITES; rank++)
-            check_site(t, calm, rank, swarms[kind].is_masked);
+            check_site(t, rank);
         free_trial(t);
     }
     free_trial(calm);
@@ -282,8 +271,8 @@ main(void)
 
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_checked_fixture(tc, set_up, NULL);
-    tcase_add_loop_test(tc, each_site_has_the_model_or_says_what_to_do, 0, 2 * COUNT(swarms));
-    tcase_add_loop_test(tc, all_sites_learn_of_an_interrupted_start, 0, COUNT(swarms));
+    tcase_add_loop_test(tc, each_site_has_the_model_or_says_what_to_do, 0, 2 * COUNT(topologies));
+    tcase_add_loop_test(tc, all_sites_learn_of_an_interrupted_start, 0, COUNT(topologies));
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }

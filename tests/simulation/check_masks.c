@@ -1,27 +1,28 @@
-/* What the members of a masked run receive. The tests record all frames, and all masks that libsodium generates. */
-#include "cluster.h"
-#include "collective/fixed_point.h"
-#include "data/dataset.h"
-#include "data/differences.h"
-#include "node/protocol/components.h"
-#include "node/stepping.h"
+/* What the members of a study receive. The tests record all frames, shares and sums, and all masks of libsodium. */
 #include "random_choice.h"
+#include "rule/table_record.h"
 #include "runner.h"
-#include "wire/sum_message.h"
+#include "site/fixed_point.h"
+#include "site/masked_sums.h"
+#include "study/study_run.h"
+#include "study_cluster.h"
+#include "wire/bundle.h"
+#include "wire/short_header.h"
 
 #include <float.h>
-#include <p2popt/unstable/masks.h>
-#include <p2popt/unstable/node_details.h>
+#include <math.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 
-enum { SITES = 3, ROWS = 40, FRAMES_MAX = 4096, MASKS_MAX = 4096, DIM_MAX = 16, LINE = 96 };
+enum { SITES = 3, ROWS = 150, MASKS_MAX = 4096, ITEMS_MAX = 4096 };
+enum { ENTRY_BYTES = 8 * P2PI_SUM_WORDS };
 
 /* ---- the masks. The linker redirects the calls of the library (local.mk) */
 
 typedef struct {
     uint8_t key[crypto_stream_chacha20_KEYBYTES], nonce[crypto_stream_chacha20_NONCEBYTES];
-    uint64_t start[P2PI_WORDS_EXACT];
+    uint64_t start[P2PI_SUM_WORDS];
     int uses;
 } mask;
 
@@ -57,269 +58,211 @@ check_masks_are_used_once(void)
         ck_assert_int_le(m->uses, 2);
 }
 
-/* ---- a run */
+/* ---- the records of a run */
 
 typedef struct {
-    uint32_t to;
-    p2pi_header header;
-    uint8_t *payload;
-} frame;
-
-/* The messages that a link loses in one direction. Entries are shares and results, which are the long messages. */
-typedef enum { LOSES_NOTHING, LOSES_ALL, LOSES_SUMS, LOSES_ENTRIES } loss;
+    size_t site; /* the receiver of a frame, or the sender of a piece */
+    uint8_t *bytes;
+    size_t len;
+} item;
 
 typedef struct {
-    loss loss;
-    uint32_t from, to;
-    uint32_t round; /* in which it breaks */
-} broken_link;
+    item of[ITEMS_MAX];
+    size_t count;
+} item_list;
 
 typedef struct {
-    cluster cluster;
-    p2p_swarm *swarms[SITES];
-    const char *problem, *options, *methods[SITES]; /* NULL: the default */
-    const char *rounds;                             /* NULL: the run ends at its tolerance */
-    size_t victim;                                  /* is killed after round 2, and starts again; 0: none */
-    void (*edit)(void);                             /* changes its table in between */
-    int has_killed;
-    broken_link link;
-    int is_cut;
-    double rests_until[SITES]; /* the site only ticks, and completes no round before this time */
-    p2p_random *damage;        /* changes a byte of one SUM message in 16; NULL: none */
-    frame frames[FRAMES_MAX];
-    size_t frame_count;
-    p2p_event end[SITES];
-    p2pi_differences warnings; /* of the site that has ended last */
-    double x[SITES][DIM_MAX], value[SITES];
+    size_t victim;      /* is killed when it has learnt some sums, and starts again; 0: none */
+    void (*edit)(void); /* changes a table in between */
+    size_t longest;     /* bytes of a frame that passes from site 0 to site 1 after some sums; 0: any */
+    size_t slow_site;
+    double slow_until;  /* that site computes until this time, after some sums */
+    p2p_random *damage; /* changes a byte of one message in 16; NULL: none */
+
+    bool has_killed;
+    item_list frames, pieces, sums;
+    char *results[SITES];
 } run;
 
-static p2p_identity identities[SITES];
-static char rows[SITES][ROWS][LINE];
+static study_cluster sites;
+static run *current;
 
 static void
-write_tables(void)
+add_item(item_list *list, size_t site, const void *bytes, size_t len)
 {
-    for (size_t i = 0; i < SITES; i++) {
-        char path[16], text[ROWS * LINE] = "age,dose,code,town,fixed,ill\n";
-
-        for (size_t k = 0; k < ROWS; k++)
-            strcat(text, rows[i][k]);
-        snprintf(path, sizeof path, "%zu.csv", i);
-        write_text(path, text);
-    }
+    if (list->count == ITEMS_MAX)
+        return;
+    list->of[list->count++] = (item){ site, memcpy(malloc(len + 1), bytes, len), len };
 }
 
-/* The sites have different ages, and each has missing values. */
-static void
-draw_tables(double scale)
+p2p_status __wrap_p2pi_study_use(p2p_study *study, const double *sums);
+p2p_status __real_p2pi_study_use(p2p_study *study, const double *sums);
+p2p_status __wrap_p2pi_masked_sums_take(p2pi_masked_sums *self, size_t sender, p2pi_reader in, bool *fits);
+p2p_status __real_p2pi_masked_sums_take(p2pi_masked_sums *self, size_t sender, p2pi_reader in, bool *fits);
+uint32_t __wrap_randombytes_uniform(uint32_t bound);
+
+p2p_status
+__wrap_p2pi_study_use(p2p_study *study, const double *sums)
 {
-    static const char *const towns[] = { "Bonn", "Hof", "Ulm" };
-    p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA);
+    add_item(&current->sums, study->setup.rank, sums, p2pi_study_count(study) * sizeof *sums);
+    return __real_p2pi_study_use(study, sums);
+}
 
-    for (size_t i = 0; i < SITES; i++)
-        for (size_t k = 0; k < ROWS; k++) {
-            const double age = 30 + 4 * (double)i + below(&random, 40), dose = below(&random, 3);
-            char text[32] = "";
+p2p_status
+__wrap_p2pi_masked_sums_take(p2pi_masked_sums *self, size_t sender, p2pi_reader in, bool *fits)
+{
+    const size_t len = p2pi_reader_left(&in);
+    uint8_t *bytes = memcpy(malloc(len), p2pi_read_bytes(&in, len), len);
+    p2p_status st;
 
-            if (k % 11 != i)
-                snprintf(text, sizeof text, "%.17g", scale * dose);
-            snprintf(rows[i][k], LINE, "%.17g,%s,%d,%s,0.1,%d\n", age, text, (int)below(&random, 4), towns[k % 3],
-                     below(&random, 100) < age + 5 * dose);
-        }
-    write_tables();
+    if (current != NULL && len > P2PI_PIECE_HEAD)
+        add_item(&current->pieces, sender, bytes, len);
+    if (current != NULL && current->damage != NULL && below(current->damage, 16) < 1)
+        bytes[(size_t)below(current->damage, (double)len)] ^= (uint8_t)(1 << (int)below(current->damage, 8));
+    st = __real_p2pi_masked_sums_take(self, sender, p2pi_reader_of(bytes, len), fits);
+    free(bytes);
+    return st;
+}
+
+static uint32_t sessions;
+
+/* Two runs get the same sessions. */
+uint32_t
+__wrap_randombytes_uniform(uint32_t bound)
+{
+    return ++sessions % bound;
+}
+
+/* ---- a run */
+
+static bool
+is_under_way(const run *r)
+{
+    return r->sums.count >= 3 * SITES;
 }
 
 static int
-record(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
     run *r = user;
-    frame *f = &r->frames[r->frame_count++];
-
-    (void)from, (void)delay;
-    ck_assert_uint_lt(r->frame_count, FRAMES_MAX);
-    ck_ok(p2pi_header_read(&f->header, packet->bytes, packet->len));
-    if (r->damage != NULL && f->header.kind == P2PI_SUM && below(r->damage, 16) < 1)
-        packet->bytes[P2PI_HEADER_BYTES + (size_t)below(r->damage, (double)f->header.payload)] ^=
-            (uint8_t)(1 << (int)below(r->damage, 8));
-    f->to = to;
-    f->payload = memcpy(malloc(f->header.payload + 1), packet->bytes + P2PI_HEADER_BYTES, f->header.payload);
-    return 1;
-}
-
-static int
-cut(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
-{
-    run *r = user;
-    p2pi_header header;
-    p2pi_sum_message sum;
 
     (void)delay;
-    ck_ok(p2pi_header_read(&header, packet->bytes, packet->len));
-    r->is_cut |= header.round >= r->link.round;
-    if (!r->is_cut || from != r->link.from || to != r->link.to)
-        return 1;
-    if (header.kind != P2PI_SUM)
-        return r->link.loss != LOSES_ALL;
-    ck_ok(p2pi_sum_message_read(packet->bytes + P2PI_HEADER_BYTES, header.payload, &sum));
-    return r->link.loss == LOSES_ENTRIES && sum.form == P2PI_SUM_STATUS;
-}
+    for (p2pi_reader in = p2pi_reader_of(packet->bytes, packet->len); p2pi_reader_left(&in) > 0;) {
+        const p2pi_bundled message = p2pi_bundle_next(&in);
 
-static void
-ignore_report(void *user, const p2p_report *report)
-{
-    (void)user, (void)report;
-}
-
-static void
-start(run *r, size_t rank)
-{
-    const p2p_node_config config = { .size = sizeof config,
-                                     .swarm = r->swarms[rank],
-                                     .rank = rank,
-                                     .identity = &identities[rank],
-                                     .report_every = 1,
-                                     .on_report = ignore_report,
-                                     .values = 1 };
-
-    ck_ok(p2p_simulator_node(r->cluster.simulator, &r->cluster.node[rank], &config));
-    r->cluster.node[rank]->driver.machine->run.rests_until = r->rests_until[rank];
-    p2pi_sim_set_fate(r->cluster.node[rank]->driver.simulated.network, r->link.loss != LOSES_NOTHING ? cut : record,
-                      r);
-    cluster_wake(&r->cluster, rank, cluster_now(&r->cluster));
-}
-
-/* Any member can ask for the health record. */
-static double
-public_value(p2p_node *node)
-{
-    p2p_health health = { .size = sizeof health };
-
-    ck_ok(p2p_node_health(node, &health, NULL, 0));
-    ck_assert(isnan(health.accuracy) && isnan(health.consensus));
-    ck_assert(isnan(health.validation_value) && isnan(health.validation_accuracy));
-    return health.value;
-}
-
-static void
-finish(run *r, size_t rank, const p2p_event *event)
-{
-    const p2p_view x = p2p_node_solution(r->cluster.node[rank]);
-
-    r->end[rank] = *event;
-    if (event->end == P2P_END_TOLERANCE)
-        r->warnings = *p2p_node_data(r->cluster.node[rank])->differences;
-    if (x.data != NULL)
-        memcpy(r->x[rank], x.data, x.dim * sizeof(double));
-    r->value[rank] = public_value(r->cluster.node[rank]);
-    cluster_exit(&r->cluster, rank);
+        add_item(&r->frames, to, message.bytes, message.len);
+    }
+    return !(r->longest > 0 && is_under_way(r) && from == 0 && to == 1 && packet->len > r->longest);
 }
 
 static p2p_status
 attend(void *user, size_t rank)
 {
     run *r = user;
-    p2p_event event = { .size = sizeof event, .kind = P2P_EVENT_MORE };
 
-    while (r->cluster.node[rank] != NULL && event.kind != P2P_EVENT_WAIT) {
-        ck_ok(p2p_node_step(r->cluster.node[rank], &event));
-        if (event.kind == P2P_EVENT_END)
-            finish(r, rank, &event);
-    }
-    if (rank > 0 && rank == r->victim && !r->has_killed &&
-        p2pi_machine_look(r->cluster.node[rank]->driver.machine).round == 2) {
-        r->has_killed = 1;
-        cluster_kill(&r->cluster, rank);
-        if (r->edit != NULL)
-            r->edit();
-        start(r, rank);
-    }
+    if (rank == r->slow_site && is_under_way(r) && cluster_now(&sites.cluster) < r->slow_until)
+        return P2P_OK;
+    study_cluster_attend(&sites, rank);
+    if (rank == 0 || rank != r->victim || r->has_killed || !is_under_way(r))
+        return P2P_OK;
+    r->has_killed = true;
+    study_cluster_kill(&sites, rank);
+    if (r->edit != NULL)
+        r->edit();
+    study_cluster_start(&sites, rank);
     return P2P_OK;
 }
 
 static run *
 new_run(void)
 {
-    run *r = calloc(1, sizeof *r);
-
-    r->problem = "logistic:lambda=0";
-    r->options = "scale=standard,skip=fixed";
-    return r;
+    return calloc(1, sizeof(run));
 }
 
 static run *
 do_run(run *r)
 {
-    ck_ok(cluster_open(&r->cluster, SITES, 0));
-    for (size_t i = 0; i < SITES; i++) {
-        char data[96];
-
-        snprintf(data, sizeof data, "csv:label=ill,missing=mean,%s:%zu.csv", r->options, i);
-        ck_ok(cluster_describe(&r->swarms[i], SITES,
-                               (const char *const[]){ "method", r->methods[i] != NULL ? r->methods[i] : "newton",
-                                                      "topology", "complete", "problem", r->problem, "data", data,
-                                                      "shard", "own", "tolerance", r->rounds != NULL ? "0" : "auto",
-                                                      "rounds", r->rounds != NULL ? r->rounds : "100", NULL }));
-        start(r, i);
-    }
-    ck_ok(cluster_run(&r->cluster, attend, r, 1000));
-    cluster_close(&r->cluster);
+    ck_ok(study_cluster_reset(&sites));
+    current = r;
+    sessions = 0;
+    sites.fate = fate;
+    sites.user = r;
+    for (size_t rank = 0; rank < SITES; rank++)
+        ck_ok(study_cluster_start(&sites, rank));
+    ck_ok(cluster_run(&sites.cluster, attend, r, 3000));
+    for (size_t rank = 0; rank < SITES; rank++)
+        if (sites.of[rank].results != NULL)
+            r->results[rank] = strdup(sites.of[rank].results);
+    sites.fate = NULL;
+    current = NULL;
     return r;
 }
 
 static void
 free_run(run *r)
 {
-    for (size_t k = 0; k < r->frame_count; k++)
-        free(r->frames[k].payload);
-    for (size_t i = 0; i < SITES; i++)
-        p2p_swarm_destroy(&r->swarms[i]);
+    item_list *const lists[] = { &r->frames, &r->pieces, &r->sums };
+
+    for (size_t k = 0; k < COUNT(lists); k++)
+        for (size_t i = 0; i < lists[k]->count; i++)
+            free(lists[k]->of[i].bytes);
+    for (size_t rank = 0; rank < SITES; rank++)
+        free(r->results[rank]);
     free(r);
 }
 
 static void
 check_reached(const run *r)
 {
-    for (size_t i = 0; i < SITES; i++)
-        ck_assert_msg(r->end[i].end == (r->rounds != NULL ? P2P_END_ROUNDS : P2P_END_TOLERANCE), "site %zu: %s", i,
-                      r->end[i].error.text);
-    ck_assert(r->value[0] == r->value[1] && r->value[0] == r->value[2]);
+    for (size_t rank = 0; rank < SITES; rank++) {
+        ck_assert_msg(r->results[rank] != NULL, "site %zu: %.3000s", rank, sites.of[rank].log);
+        ck_assert(strcmp(r->results[rank], r->results[0]) == 0);
+    }
+}
+
+static void
+check_error(size_t rank, const char *text)
+{
+    ck_assert_msg(strstr(sites.of[rank].error.text, text) != NULL, "site %zu: %s", rank, sites.of[rank].error.text);
+}
+
+static void
+describe(size_t rank, const char *text)
+{
+    ck_ok(study_cluster_describe(&sites, rank, text, (const char *const[]){ NULL }));
+}
+
+static void
+write_tables(void)
+{
+    for (size_t rank = 0; rank < SITES; rank++)
+        ck_ok(table_write(&sites.of[rank].table, sites.of[rank].path));
 }
 
 static void
 set_up(void)
 {
+    p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA);
+
     memset(masks, 0, sizeof masks);
     mask_count = 0;
-    for (size_t i = 0; i < SITES; i++)
-        ck_ok(p2p_identity_new(&identities[i]));
-    draw_tables(1);
+    ck_ok(study_cluster_open(&sites, SITES, ROWS, &random, 0));
+    describe(SIZE_MAX, NOISY_STUDY);
+}
+
+static void
+tear_down(void)
+{
+    study_cluster_close(&sites);
 }
 
 /* ---- two runs with other rows at sites 1 and 2 */
-
-static p2pi_sum_message
-sum_in(const frame *f)
-{
-    p2pi_sum_message m;
-
-    ck_ok(p2pi_sum_message_read(f->payload, f->header.payload, &m));
-    return m;
-}
-
-static size_t
-entries_of(const run *r, uint32_t number)
-{
-    for (const frame *f = r->frames; f < r->frames + r->frame_count; f++)
-        if (f->header.kind == P2PI_SUM && sum_in(f).form == P2PI_SUM_RESULT && sum_in(f).result == number)
-            return sum_in(f).len / sizeof(double);
-    ck_abort_msg("sum %u has no result", number);
-}
 
 /* Returns 1 if the number becomes valid when at most `left` masks are removed. */
 static int
 opens(const uint64_t *number, size_t words, const mask *first, int left)
 {
-    uint64_t rest[P2PI_WORDS_EXACT];
+    uint64_t rest[P2PI_SUM_WORDS];
 
     for (const mask *m = first; left > 0 && m < masks + mask_count; m++)
         for (int subtracts = 0; subtracts < 2; subtracts++) {
@@ -333,95 +276,73 @@ opens(const uint64_t *number, size_t words, const mask *first, int left)
 
 /* The receiver knows only one mask of the sender. No entry may be a plain number. */
 static void
-check_share(const run *r, const p2pi_sum_message *m)
+check_piece(const item *piece)
 {
-    const size_t count = entries_of(r, m->number), words = m->len / count / sizeof(uint64_t);
-    uint64_t number[P2PI_WORDS_EXACT];
+    uint64_t number[P2PI_SUM_WORDS];
 
-    for (size_t k = count; k-- > 0;) {
-        memcpy(number, m->entries + k * words * sizeof *number, words * sizeof *number);
-        if (opens(number, words, masks, 0))
-            ck_abort_msg("entry %zu of sum %u has no mask", k, m->number);
+    for (size_t k = (piece->len - P2PI_PIECE_HEAD) / ENTRY_BYTES; k-- > 0;) {
+        memcpy(number, piece->bytes + P2PI_PIECE_HEAD + k * ENTRY_BYTES, ENTRY_BYTES);
+        if (opens(number, P2PI_SUM_WORDS, masks, 0))
+            ck_abort_msg("entry %zu of site %zu has no mask", k, piece->site);
     }
-    ck_assert(!opens(number, words, masks, 1));
-    ck_assert(opens(number, words, masks, SITES - 1));
-}
-
-/* The method newton ends its vector with a checksum of the earlier sums for each site. All sites have the same one. */
-static size_t
-bytes_before_checksums(const p2pi_sum_message *m)
-{
-    const size_t one = sizeof(double), all = SITES * one;
-
-    return m->len > all && memcmp(m->entries + m->len - all, m->entries + m->len - all + one, all - one) == 0
-               ? m->len - all
-               : m->len;
-}
-
-/* The roll call has random seals, and sum 4 has the warnings. */
-static void
-compare_results(const p2pi_sum_message *a, const p2pi_sum_message *b)
-{
-    for (size_t at = 0; at < bytes_before_checksums(a) && a->result > 0 && a->result != 4; at += sizeof(double)) {
-        double x, y;
-
-        memcpy(&x, a->entries + at, sizeof x);
-        memcpy(&y, b->entries + at, sizeof y);
-        if (fabs(x - y) > 1e-11 * fmax(1, fabs(x)))
-            ck_abort_msg("sum %u, entry %zu: %.17g and %.17g", a->result, at / sizeof x, x, y);
-    }
+    ck_assert(!opens(number, P2PI_SUM_WORDS, masks, 1));
+    ck_assert(opens(number, P2PI_SUM_WORDS, masks, SITES - 1));
 }
 
 static void
-compare_sums(const run *r, p2pi_sum_message a, p2pi_sum_message b)
+compare_sums(const item *a, const item *b)
 {
-    ck_assert(a.form == b.form && a.serial == b.serial && a.echo == b.echo && a.number == b.number &&
-              a.oldest == b.oldest && a.result == b.result);
-    if (a.form == P2PI_SUM_SHARE)
-        check_share(r, &a);
-    if (a.form == P2PI_SUM_RESULT)
-        compare_results(&a, &b);
+    const double *x = (const void *)a->bytes, *y = (const void *)b->bytes;
+
+    ck_assert_uint_eq(a->len, b->len);
+    for (size_t k = 0; k < a->len / sizeof *x; k++)
+        if (fabs(x[k] - y[k]) > 1e-11 * fmax(1, fabs(x[k])))
+            ck_abort_msg("entry %zu of a sum: %.17g and %.17g", k, x[k], y[k]);
 }
 
-/* The sessions are random. A welcome begins with one. */
+/* Only the payload of a vector is from the study. */
 static void
-compare_frames(const run *r, frame a, frame b)
+compare_frames(const item *a, const item *b)
 {
-    const size_t first = a.header.kind == P2PI_WELCOME ? sizeof a.header.session : 0;
-    uint8_t headers[2][P2PI_HEADER_BYTES];
+    p2pi_header header;
 
-    a.header.session = b.header.session;
-    p2pi_header_write(&a.header, headers[0]);
-    p2pi_header_write(&b.header, headers[1]);
-    ck_assert_uint_eq(a.to, b.to);
-    ck_assert_mem_eq(headers[0], headers[1], P2PI_HEADER_BYTES);
-    if (a.header.kind == P2PI_SUM)
-        compare_sums(r, sum_in(&a), sum_in(&b));
-    else
-        ck_assert_mem_eq(a.payload + first, b.payload + first, a.header.payload - first);
+    ck_assert(a->site == b->site && a->len == b->len);
+    ck_ok(p2pi_any_header_read(&header, a->bytes, a->len));
+    ck_assert_mem_eq(a->bytes, b->bytes, header.kind == P2PI_DATA ? a->len - header.payload : a->len);
 }
 
-/* The swap changes the means, the extremes, the missing values and the counts of levels and classes of both sites. */
+static void
+swap_rows(site_table *s, size_t i, site_table *t, size_t j)
+{
+    const site_table before = *s;
+
+    memcpy(s->a[i], t->a[j], sizeof s->a[i]);
+    s->y[i] = t->y[j];
+    memcpy(t->a[j], before.a[i], sizeof t->a[j]);
+    t->y[j] = before.y[i];
+}
+
+/* The noise depends on the table, so the sums are exact. */
 START_TEST(swapped_rows_change_no_frame)
 {
-    run *before = new_run(), *after = new_run();
+    run *before, *after;
 
-    before->rounds = after->rounds = "4"; /* later steps depend on rounding */
-    do_run(before);
-    for (size_t k = 0; k < 17; k++) {
-        char row[LINE];
-
-        strcpy(row, rows[1][k]);
-        strcpy(rows[1][k], rows[2][2 * k + 3]);
-        strcpy(rows[2][2 * k + 3], row);
-    }
+    describe(SIZE_MAX, EXACT_STUDY);
+    before = do_run(new_run());
+    for (size_t k = 0; k < 17; k++)
+        swap_rows(&sites.of[1].table, k, &sites.of[2].table, 2 * k + 3);
     write_tables();
-    do_run(after);
+    after = do_run(new_run());
     check_reached(before);
     check_reached(after);
-    ck_assert_uint_eq(before->frame_count, after->frame_count);
-    for (size_t k = 0; k < before->frame_count; k++)
-        compare_frames(before, before->frames[k], after->frames[k]);
+    ck_assert(before->frames.count == after->frames.count && before->sums.count == after->sums.count);
+    ck_assert(before->frames.count < ITEMS_MAX && before->pieces.count == (SITES - 1) * before->sums.count);
+    for (size_t k = 0; k < before->frames.count; k++)
+        compare_frames(&before->frames.of[k], &after->frames.of[k]);
+    for (size_t k = 0; k < before->sums.count; k++)
+        compare_sums(&before->sums.of[k], &after->sums.of[k]);
+    for (size_t k = 0; k < before->pieces.count; k++)
+        check_piece(&before->pieces.of[k]);
     check_masks_are_used_once();
     free_run(before);
     free_run(after);
@@ -430,72 +351,105 @@ END_TEST
 
 /* ---- failures */
 
+static size_t
+recorded_sums(size_t rank)
+{
+    p2pi_table_record *record;
+    size_t sums;
+
+    ck_ok(p2pi_table_record_open(&record, sites.of[rank].path, 0));
+    sums = record->sums;
+    p2pi_table_record_destroy(&record);
+    return sums;
+}
+
+static bool
+has_sum(const run *r, const item *sum)
+{
+    for (const item *other = r->sums.of; other < r->sums.of + r->sums.count; other++)
+        if (other->len == sum->len && memcmp(other->bytes, sum->bytes, sum->len) == 0)
+            return true;
+    return false;
+}
+
+/* The second run shows the sums that a study without a fault needs. */
 START_TEST(a_site_that_returns_changes_no_bit_and_repeats_no_mask)
 {
-    run *calm = do_run(new_run()), *r = new_run();
+    run *r = new_run(), *calm;
+    size_t counted;
 
     r->victim = 2;
     check_reached(do_run(r));
-    ck_assert(r->has_killed);
-    ck_assert_mem_eq(calm->x, r->x, sizeof r->x);
+    counted = recorded_sums(0);
+    calm = do_run(new_run());
+    ck_assert(r->has_killed && r->sums.count > calm->sums.count);
+    ck_assert(strcmp(calm->results[0], r->results[0]) == 0);
+    for (size_t k = 0; k < r->sums.count; k++)
+        ck_assert(has_sum(calm, &r->sums.of[k]));
+    ck_assert(counted > 0 && counted <= calm->sums.count / SITES);
+    for (size_t rank = 0; rank < SITES; rank++)
+        ck_assert_uint_eq(recorded_sums(rank), counted);
     check_masks_are_used_once();
     free_run(calm);
     free_run(r);
 }
 END_TEST
 
+static size_t edited_site;
+
 static void
-flip_one_label(void)
+edit_one_label(void)
 {
-    rows[2][5][strlen(rows[2][5]) - 2] ^= 1;
+    sites.of[edited_site].table.y[5] += 0.125;
     write_tables();
 }
 
+static void
+check_has_no_new_sum(const run *r, const run *calm)
+{
+    for (size_t k = 0; k < r->sums.count; k++)
+        ck_assert(has_sum(calm, &r->sums.of[k]));
+}
+
+/* The operator has agreed to a changed table, so only the pin refuses it. Site 1 reads its file for the next attempt. */
 START_TEST(a_site_with_another_table_cannot_return)
 {
-    run *r = new_run();
-    uint32_t old_session = 0;
+    run *calm = do_run(new_run()), *r = new_run();
+    const double label = sites.of[_i].table.y[5];
 
+    edited_site = (size_t)_i;
     r->victim = 2;
-    r->edit = flip_one_label;
+    r->edit = edit_one_label;
     do_run(r);
-    ck_assert_ptr_nonnull(strstr(r->end[2].error.text, "its table or its key has changed"));
-    ck_assert_ptr_nonnull(strstr(r->end[0].error.text, "because node 2 has not returned"));
-    ck_assert(r->x[0][0] != 0 && r->x[0][0] == r->x[1][0]);
-    for (const frame *f = r->frames; f < r->frames + r->frame_count; f++) {
-        old_session = old_session == 0 && f->header.sender == 2 ? f->header.session : old_session;
-        if (f->header.kind == P2PI_SUM && f->header.sender == 2 && f->header.session != old_session)
-            ck_assert(sum_in(f).form != P2PI_SUM_SHARE || sum_in(f).number == 0);
-    }
+    check_error(edited_site,
+                _i == 2 ? "the table has changed since this study began" : "has changed during the study");
+    check_error(0, _i == 2 ? "node 2 is missing" : "node 1 is missing");
+    check_has_no_new_sum(r, calm);
+    ck_assert_int_eq(study_cluster_start(&sites, edited_site), P2P_EREFUSED);
     free_run(r);
+
+    sites.of[_i].table.y[5] = label;
+    write_tables();
+    check_reached(r = do_run(new_run()));
+    free_run(r);
+    edit_one_label(); /* a complete study has no pin */
+    check_reached(r = do_run(new_run()));
+    free_run(r);
+    free_run(calm);
 }
 END_TEST
 
+/* The link loses all messages, or only the shares. */
 START_TEST(a_broken_link_is_named)
 {
     run *r = new_run();
 
-    r->link = (broken_link){ LOSES_ALL, 0, 1, 2 };
+    r->longest = _i == 0 ? 1 : 400;
     do_run(r);
-    for (size_t i = 0; i < SITES; i++)
-        ck_assert_msg(
-            strstr(r->end[i].error.text, "node 0 has not returned, or the link from node 1 to it is broken"),
-            "site %zu: %s", i, r->end[i].error.text);
-    free_run(r);
-}
-END_TEST
-
-/* Both directions, both losses, and before the rounds or in them. */
-START_TEST(a_link_that_loses_only_the_sums_is_named)
-{
-    run *r = new_run();
-
-    r->link = (broken_link){ _i & 1 ? LOSES_SUMS : LOSES_ENTRIES, _i >> 1 & 1, !(_i >> 1 & 1), _i & 4 ? 2 : 0 };
-    do_run(r);
-    for (size_t i = 0; i < SITES; i++)
-        ck_assert_msg(strstr(r->end[i].error.text, "the link between node 0 and node 1 loses the sums") ||
-                          strstr(r->end[i].error.text, "the link between node 1 and node 0 loses the sums"),
-                      "site %zu: %s", i, r->end[i].error.text);
+    for (size_t rank = 0; rank < SITES; rank++)
+        ck_assert_int_eq(sites.of[rank].error.status, P2P_ETIMEDOUT);
+    check_error(0, "node 1");
+    check_error(1, "node 0");
     free_run(r);
 }
 END_TEST
@@ -505,142 +459,96 @@ START_TEST(a_slow_site_is_awaited)
 {
     run *r = new_run();
 
-    r->rests_until[_i] = 300;
-    do_run(r);
-    ck_assert_uint_gt(r->frame_count, 1500); /* a status on each edge in each second */
-    for (size_t i = 0; i < SITES; i++)
-        ck_assert_msg(r->end[i].end == P2P_END_TOLERANCE, "site %zu: %s", i, r->end[i].error.text);
+    r->slow_site = (size_t)_i;
+    r->slow_until = 300;
+    check_reached(do_run(r));
+    ck_assert(sites.of[2].results_at >= 300 && strstr(sites.of[2].log, "begins again") == NULL);
     free_run(r);
 }
 END_TEST
 
-START_TEST(a_neighbour_cannot_switch_the_masks_off)
+START_TEST(a_neighbour_with_another_study_gets_no_share)
 {
-    run *r = new_run();
+    run *r;
 
-    r->methods[0] = "newton-bag";
-    do_run(r);
-    for (const frame *f = r->frames; f < r->frames + r->frame_count; f++)
-        ck_assert(f->header.kind <= P2PI_REFUSE || f->header.sender == 0 || f->header.kind == P2PI_HEARTBEAT ||
-                  f->header.kind == P2PI_BYE || (f->header.kind == P2PI_SUM && sum_in(f).form == P2PI_SUM_STATUS));
-    ck_assert_int_eq(r->end[1].end, P2P_END_FAILED);
+    describe(0, EXACT_STUDY);
+    r = do_run(new_run());
+    for (const item *frame = r->frames.of; frame < r->frames.of + r->frames.count; frame++) {
+        p2pi_header header;
+
+        ck_ok(p2pi_any_header_read(&header, frame->bytes, frame->len));
+        ck_assert_int_ne(header.kind, P2PI_DATA);
+    }
+    check_error(0, "study:hash");
     free_run(r);
 }
 END_TEST
 
-/* A member can falsify the sums. The nodes must still check each number before it becomes a length or an index. */
+/* A member can falsify the sums. The sites must still check each number before it becomes a length or an index. */
 START_TEST(damaged_sums_do_no_other_harm)
 {
     p2p_random random = p2p_random_open(3, 0, 0, P2P_STREAM_CHANNEL);
 
+    describe(SIZE_MAX, EXACT_STUDY);
     for (int k = 0; k < 40; k++) {
         run *r = new_run();
 
         mask_count = 0;
         r->damage = &random;
-        r->rounds = "3";
         free_run(do_run(r));
     }
 }
 END_TEST
 
-START_TEST(a_masked_node_sends_no_other_kind)
-{
-    static const p2pi_kind allowed[] = { P2PI_HELLO,  P2PI_WELCOME, P2PI_REFUSE,  P2PI_HEARTBEAT, P2PI_SUM,
-                                         P2PI_NOTICE, P2PI_BYE,     P2PI_ENQUIRY, P2PI_HEALTH };
-    run *r = do_run(new_run());
-    p2pi_machine *machine;
-
-    ck_ok(cluster_open(&r->cluster, SITES, 0));
-    for (size_t i = 0; i < SITES; i++) {
-        start(r, i);
-        ck_ok(attend(r, i));
-    }
-    machine = r->cluster.node[0]->driver.machine;
-    for (p2pi_kind kind = P2PI_HELLO; kind < P2PI_KIND_END; kind++) {
-        int is_allowed = 0;
-
-        for (size_t k = 0; k < COUNT(allowed); k++)
-            is_allowed |= allowed[k] == kind;
-        ck_assert_msg(p2pi_outbox_control(machine->outbox, 0, kind, 0, NULL, 0) == is_allowed, "%s",
-                      p2pi_kind_name(kind));
-    }
-    ck_assert_int_eq(p2pi_machine_mean(machine, &(double){ 1 }, 1), P2P_ENOTSUP);
-    cluster_close(&r->cluster);
-    free_run(r);
-}
-END_TEST
-
 /* ---- numbers */
+
+static double
+first_statistic(const char *results)
+{
+    const char *at = strstr(results, "\"statistic\":");
+
+    ck_assert_ptr_nonnull(at);
+    return strtod(strchr(at, ':') + 1, NULL);
+}
+
+static run *
+run_with_scale(double scale)
+{
+    for (size_t rank = 0; rank < SITES; rank++)
+        for (size_t k = 0; k < ROWS; k++)
+            sites.of[rank].table.a[k][1] *= scale;
+    write_tables();
+    describe(SIZE_MAX, EXACT_STUDY);
+    return do_run(new_run());
+}
 
 START_TEST(a_column_may_have_any_scale)
 {
-    static const double scales[] = { 1e-60, 1e-9, 1e9, 1e60 };
-    run *plain = new_run(), *scaled = new_run();
+    static const double scales[] = { 1e-30, 1e-9, 1e9, 1e30 };
+    run *plain = run_with_scale(1), *scaled = run_with_scale(scales[_i]);
 
-    plain->options = scaled->options = "scale=none,skip=fixed";
-    check_reached(do_run(plain));
-    draw_tables(scales[_i]);
-    check_reached(do_run(scaled));
-    scaled->x[0][1] *= scales[_i];
-    for (size_t k = 0; k < DIM_MAX; k++)
-        ck_assert_double_eq_tol(scaled->x[0][k], plain->x[0][k], 1e-11);
+    check_reached(plain);
+    check_reached(scaled);
+    ck_assert_double_eq_tol(first_statistic(scaled->results[0]), first_statistic(plain->results[0]), 1e-9);
     free_run(plain);
     free_run(scaled);
 }
 END_TEST
 
-/* A variance from rounding errors would turn the column into noise of size 1. */
-START_TEST(a_constant_column_has_no_variance)
-{
-    run *r = new_run();
-
-    r->problem = "logistic:lambda=0.1";
-    r->options = "scale=standard";
-    check_reached(do_run(r));
-    ck_assert_double_eq(r->x[0][6], 0);
-    free_run(r);
-}
-END_TEST
-
-/* The column `fixed` is 0.1, 0.2 and 0.3 at the three sites. The ages of site 1 get two more digits. */
-START_TEST(other_units_cause_a_warning_and_a_name_of_the_site_does_not)
-{
-    run *r = new_run();
-
-    for (size_t i = 0; i < SITES; i++)
-        for (size_t k = 0; k < ROWS; k++) {
-            rows[i][k][strlen(rows[i][k]) - 4] += (char)i;
-            if (i == 1)
-                memcpy(strchr(rows[i][k], ',') - 2, "e2", 2);
-        }
-    write_tables();
-    r->options = "scale=standard";
-    check_reached(do_run(r));
-    ck_assert(r->warnings.count > 0 && r->warnings.of[r->warnings.count - 1].column == 1);
-    ck_assert(r->warnings.of[0].kind == P2PI_DIFFERS_UNITS && r->warnings.of[0].rank == 1);
-    ck_assert(r->warnings.count == 1 || r->warnings.of[1].kind == P2PI_DIFFERS_GROUPS);
-    free_run(r);
-}
-END_TEST
-
 START_TEST(an_overflow_ends_all_sites)
 {
-    run *r = new_run();
-
-    draw_tables(1e160);
-    r->options = "scale=none,skip=fixed";
-    do_run(r);
-    for (size_t i = 0; i < SITES; i++)
-        ck_assert_ptr_nonnull(strstr(r->end[i].error.text, "variances of the columns: entry 5 of the sum overflows"));
-    free_run(r);
+    free_run(run_with_scale(1e60));
+    for (size_t rank = 0; rank < SITES; rank++) {
+        check_error(rank, "of a sum of the study overflows");
+        ck_assert_double_lt(sites.of[rank].ended_at, 5);
+    }
 }
 END_TEST
 
 static double
 sum_of(const double *terms, size_t count, size_t words)
 {
-    uint64_t sum[P2PI_WORDS_EXACT] = { 0 }, term[P2PI_WORDS_EXACT];
+    uint64_t sum[P2PI_WORDS_MAX] = { 0 }, term[P2PI_WORDS_MAX];
 
     for (size_t k = 0; k < count; k++) {
         if (!p2pi_fixed_encode(term, words, k % 2 == 1 ? -terms[k] : terms[k]))
@@ -658,50 +566,116 @@ START_TEST(fixed_point_sums_are_exact)
         const double a = ldexp(below(&random, 2) - 1, (int)below(&random, 1800) - 900);
         const double b = a * ldexp(below(&random, 2) - 1, -(int)below(&random, 70));
 
-        if (sum_of((double[]){ a, b }, 2, P2PI_WORDS_EXACT) != a + b ||
-            sum_of((double[]){ a, b, -a }, 3, P2PI_WORDS_EXACT) != b)
+        if (sum_of((double[]){ a, b }, 2, P2PI_WORDS_MAX) != a + b ||
+            sum_of((double[]){ a, b, -a }, 3, P2PI_WORDS_MAX) != b)
             ck_abort_msg("%a + %a", a, b);
     }
     ck_assert(sum_of((double[]){ 0x1p131, -0x1p-132, -0x1p131 }, 3, 5) == -0x1p-132);
     ck_assert(sum_of((double[]){ 0x1p-133 }, 1, 5) == 0);
     ck_assert(isinf(sum_of((double[]){ 0x1p132 }, 1, 5)));
-    ck_assert(isinf(sum_of((double[]){ NAN }, 1, P2PI_WORDS_EXACT)));
-    ck_assert(isnan(sum_of((double[]){ DBL_MAX, DBL_MAX }, 2, P2PI_WORDS_EXACT)));
+    ck_assert(isinf(sum_of((double[]){ NAN }, 1, P2PI_WORDS_MAX)));
+    ck_assert(isnan(sum_of((double[]){ DBL_MAX, DBL_MAX }, 2, P2PI_WORDS_MAX)));
+}
+END_TEST
+
+/* ---- sums without a network */
+
+enum { LONG_SUM = 2 * P2PI_PIECE_ENTRIES + 7 };
+
+/* Returns true if all messages fit. forged: site 2 gets another piece of site 0 than site 1 does. */
+static bool
+make_hop(p2pi_masked_sums **of, bool forged, bool *is_complete)
+{
+    static uint8_t messages[SITES][P2PI_PIECE_BYTES];
+    size_t lengths[SITES];
+    bool all_fit = true, fits;
+
+    for (size_t from = 0; from < SITES; from++) {
+        p2pi_writer out = p2pi_writer_of(messages[from], P2PI_PIECE_BYTES);
+
+        p2pi_masked_sums_write(of[from], &out);
+        lengths[from] = (size_t)(out.at - messages[from]);
+    }
+    for (size_t to = 0; to < SITES; to++) {
+        messages[0][P2PI_PIECE_HEAD + ENTRY_BYTES / 2] ^= forged && to == 2;
+        for (size_t from = 0; from < SITES; from++) {
+            if (from == to)
+                continue;
+            ck_ok(p2pi_masked_sums_take(of[to], from, p2pi_reader_of(messages[from], lengths[from]), &fits));
+            all_fit &= fits;
+        }
+        *is_complete = p2pi_masked_sums_close(of[to]);
+    }
+    return all_fit;
+}
+
+static void
+begin_long_sum(p2pi_masked_sums **of)
+{
+    static double share[LONG_SUM];
+
+    for (size_t rank = 0; rank < SITES; rank++) {
+        for (size_t k = 0; k < LONG_SUM; k++)
+            share[k] = (double)(k * rank) - 0.5;
+        ck_ok(p2pi_masked_sums_begin(of[rank], share, LONG_SUM));
+    }
+}
+
+START_TEST(a_long_sum_has_pieces_and_different_sums_end_the_attempt)
+{
+    static double sums[LONG_SUM];
+    const bool forged = _i == 1;
+    p2pi_masked_sums *of[SITES];
+    bool is_complete;
+
+    for (size_t rank = 0; rank < SITES; rank++)
+        ck_ok(p2pi_masked_sums_new(&of[rank], SITES, rank));
+    ck_assert(make_hop(of, false, &is_complete) && is_complete);
+    begin_long_sum(of);
+    for (int piece = 0; piece < 3; piece++)
+        ck_assert(make_hop(of, forged, &is_complete) && is_complete == (piece == 2));
+    for (size_t rank = SITES; rank-- > 0;)
+        ck_ok(p2pi_masked_sums_finish(of[rank], sums));
+    for (size_t k = 0; k < LONG_SUM; k++)
+        if (sums[k] != 3 * (double)k - 1.5)
+            ck_abort_msg("entry %zu is %g", k, sums[k]);
+    begin_long_sum(of);
+    ck_assert(make_hop(of, false, &is_complete) == !forged);
+    check_masks_are_used_once();
+    for (size_t rank = 0; rank < SITES; rank++)
+        p2pi_masked_sums_destroy(&of[rank]);
 }
 END_TEST
 
 /* ---- descriptions */
 
-START_TEST(each_obstacle_to_masks_is_named)
+START_TEST(a_study_refuses_the_keys_of_other_runs)
 {
-    static const struct {
-        size_t nodes;
-        const char *key, *value, *reason;
-    } cases[] = {
-        { 3, "seed", "1", NULL },
-        { 3, "topology", "ring", NULL },
-        { 3, "min-nodes", "3", NULL },
-        { 2, "seed", "1", "only two sites" },
-        { 4, "shard", "contiguous", "no tables of their own" },
-        { 4, "aggregator", "median", "robust" },
-        { 4, "topology", "ring", "not complete" },
-        { 4, "compressor", "topk", "compressed" },
-        { 4, "min-nodes", "3", "without some sites" },
-        { 4, "method", "newton-bag", "more than sums" },
+    static const char *const cases[][3] = {
+        { "shard", "contiguous", "expects shard own" },
+        { "topology", "star", "complete graph" },
+        { "min-nodes", "2", "all 3 sites" },
+        { "method", "dgd", "method dgd does nothing" },
+        { "compressor", "topk", "does nothing" },
+        { "aggregator", "median", "does nothing" },
     };
 
     for (size_t k = 0; k < COUNT(cases); k++) {
-        const char *const keys[] = { "method", "newton",     "topology",     "complete", "shard",
-                                     "own",    cases[k].key, cases[k].value, NULL };
-        const char *reason;
-        p2p_swarm *swarm;
-
-        ck_ok(cluster_describe(&swarm, cases[k].nodes, keys));
-        reason = p2p_swarm_unmasked(swarm);
-        ck_assert_msg(cases[k].reason != NULL ? reason != NULL && strstr(reason, cases[k].reason) : reason == NULL,
-                      "%s: %s", cases[k].key, reason != NULL ? reason : "masked");
-        p2p_swarm_destroy(&swarm);
+        ck_ok(
+            study_cluster_describe(&sites, 0, EXACT_STUDY, (const char *const[]){ cases[k][0], cases[k][1], NULL }));
+        ck_assert_int_eq(study_cluster_start(&sites, 0), P2P_EINVAL);
+        check_error(0, cases[k][2]);
     }
+}
+END_TEST
+
+START_TEST(an_ordinary_node_refuses_a_study)
+{
+    const p2p_node_config config = { .size = sizeof config, .swarm = sites.of[0].swarm };
+    p2p_node *node;
+
+    ck_assert_int_eq(p2p_simulator_node(sites.cluster.simulator, &node, &config), P2P_EINVAL);
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "p2p_study_node_new"));
 }
 END_TEST
 
@@ -711,23 +685,20 @@ main(void)
     Suite *suite = suite_create("masks");
     TCase *tc = tcase_create("masks");
 
-    tcase_add_checked_fixture(tc, enter_folder, leave_folder);
-    tcase_add_checked_fixture(tc, set_up, NULL);
+    tcase_add_checked_fixture(tc, set_up, tear_down);
     tcase_add_test(tc, swapped_rows_change_no_frame);
     tcase_add_test(tc, a_site_that_returns_changes_no_bit_and_repeats_no_mask);
-    tcase_add_test(tc, a_site_with_another_table_cannot_return);
-    tcase_add_test(tc, a_broken_link_is_named);
-    tcase_add_loop_test(tc, a_link_that_loses_only_the_sums_is_named, 0, 8);
+    tcase_add_loop_test(tc, a_site_with_another_table_cannot_return, 1, 3);
+    tcase_add_loop_test(tc, a_broken_link_is_named, 0, 2);
     tcase_add_loop_test(tc, a_slow_site_is_awaited, 0, 2);
-    tcase_add_test(tc, a_neighbour_cannot_switch_the_masks_off);
+    tcase_add_test(tc, a_neighbour_with_another_study_gets_no_share);
     tcase_add_test(tc, damaged_sums_do_no_other_harm);
-    tcase_add_test(tc, a_masked_node_sends_no_other_kind);
     tcase_add_loop_test(tc, a_column_may_have_any_scale, 0, 4);
-    tcase_add_test(tc, a_constant_column_has_no_variance);
-    tcase_add_test(tc, other_units_cause_a_warning_and_a_name_of_the_site_does_not);
     tcase_add_test(tc, an_overflow_ends_all_sites);
     tcase_add_test(tc, fixed_point_sums_are_exact);
-    tcase_add_test(tc, each_obstacle_to_masks_is_named);
+    tcase_add_loop_test(tc, a_long_sum_has_pieces_and_different_sums_end_the_attempt, 0, 2);
+    tcase_add_test(tc, a_study_refuses_the_keys_of_other_runs);
+    tcase_add_test(tc, an_ordinary_node_refuses_a_study);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }

@@ -1,69 +1,58 @@
-/* A link is cut at each message of a study in turn. A site ends with the tables of the pooled rows, or with an error. */
-#include "cluster.h"
-#include "node/stepping.h"
+/*
+ * A site or a link fails at each message of a study in turn. A site ends with the tables of the pooled rows, or says what
+ * its operator can do.
+ */
 #include "random_choice.h"
 #include "runner.h"
-#include "site_tables.h"
+#include "study_cluster.h"
 
 #include <ctype.h>
 #include <math.h>
-#include <p2popt/unstable/study.h>
-#include <stdio.h>
 #include <stdlib.h>
 
-enum { SITES = 3, SHORT = 15, LONGEST_RUN = 600 /* seconds */ };
+enum { SITES = 3, ROWS = 10 };
+enum { ROUND_TIMEOUT = 10, SHORT = 5, LONGEST_RUN = 600 }; /* seconds */
 
-static const char study_text[] = "columns: {age: {}, dose: {}, weight: {}, y: {}}\n"
-                                 "table1: all\n"
-                                 "models: {main: {formula: 'linear(y) ~ age + dose + weight', errors: robust}}\n";
-static const char *const tables[SITES] = { "0.csv", "1.csv", "2.csv" };
+typedef enum { KILL, INTERRUPT, CUT } fault_kind;
 
-/* Site 0 adds the shares. The link between the other two carries their keys for the masks. */
+enum { ANY = -1 };
+
+/* The fault follows a number of messages between these sites. `from` is the site that gets a signal. */
 typedef struct {
-    uint32_t from, to;
-    int cuts_both_directions;
-} link_cut;
+    fault_kind kind;
+    int from, to;
+    bool both_directions;
+} fault;
 
-static const link_cut cuts[] = { { 0, 1, 0 }, { 1, 0, 0 }, { 0, 2, 1 }, { 1, 2, 0 }, { 1, 2, 1 } };
+static const fault faults[] = {
+    { CUT, 0, 1, false },   { CUT, 1, 0, false },        { CUT, 0, 2, true },         { CUT, 1, 2, false },
+    { CUT, 1, 2, true },    { CUT, 0, ANY, false },      { CUT, 2, ANY, true },       { KILL, 0, ANY, true },
+    { KILL, 2, ANY, true }, { INTERRUPT, 0, ANY, true }, { INTERRUPT, 2, ANY, true },
+};
 
 typedef struct {
-    cluster cluster;
-    link_cut cut;
-    size_t step;           /* messages that pass before the cut */
-    double length, cut_at; /* seconds */
+    fault fault;
+    size_t step;             /* messages that pass before the fault */
+    double length, fault_at; /* seconds until the link works again, or the command is repeated */
     size_t messages, results;
+    bool has_signal, has_restarted;
 } trial;
 
-static p2p_swarm *swarms[SITES];
-static p2p_identity identities[SITES];
+static study_cluster sites;
 static char *expected;
-
-static void
-describe(size_t rank)
-{
-    ck_ok(cluster_describe(&swarms[rank], SITES,
-                           (const char *const[]){ "data", tables[rank], "connect-timeout", "60", NULL }));
-    ck_ok(p2p_swarm_set_study(swarms[rank], "study", study_text));
-    ck_ok(p2p_identity_new(&identities[rank]));
-}
 
 static void
 set_up(void)
 {
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA);
-    char *folder = realpath(".", NULL);
-    static site_table table;
     p2p_study *rehearsal;
 
-    ck_assert(folder != NULL && setenv("XDG_STATE_HOME", folder, 1) == 0);
-    free(folder);
-    for (size_t rank = 0; rank < SITES; rank++) {
-        table_draw(&table, &random);
-        table.rows = 10;
-        ck_ok(table_write(&table, tables[rank]));
-        describe(rank);
-    }
-    ck_ok(p2p_study_solve(&rehearsal, "study", study_text, tables, SITES, NULL));
+    ck_ok(study_cluster_open(&sites, SITES, ROWS, &random, 0));
+    ck_ok(study_cluster_describe(&sites, SIZE_MAX, EXACT_STUDY,
+                                 (const char *const[]){ "connect-timeout", "60", NULL }));
+    ck_ok(p2p_study_solve(&rehearsal, "study", EXACT_STUDY,
+                          (const char *const[]){ sites.of[0].path, sites.of[1].path, sites.of[2].path }, SITES,
+                          NULL));
     ck_ok(p2p_study_check(rehearsal));
     ck_ok(p2p_study_json(rehearsal, &expected));
     p2p_study_destroy(&rehearsal);
@@ -72,27 +61,68 @@ set_up(void)
 static void
 tear_down(void)
 {
-    for (size_t rank = 0; rank < SITES; rank++)
-        p2p_swarm_destroy(&swarms[rank]);
+    study_cluster_close(&sites);
     free(expected);
+}
+
+/* ---- the fault */
+
+static bool
+matches(fault f, uint32_t from, uint32_t to)
+{
+    return (int)from == f.from && (f.to == ANY || (int)to == f.to);
 }
 
 static int
 fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
     trial *t = user;
-    const link_cut c = t->cut;
+    const double now = cluster_now(&sites.cluster);
 
     (void)packet, (void)delay;
-    if (!(from == c.from && to == c.to) && !(c.cuts_both_directions && from == c.to && to == c.from))
+    if (!matches(t->fault, from, to) && !(t->fault.both_directions && matches(t->fault, to, from)))
         return 1;
-    if (t->messages++ == t->step)
-        t->cut_at = cluster_now(&t->cluster);
-    return !(cluster_now(&t->cluster) < t->cut_at + t->length);
+    if (t->messages++ == t->step) {
+        t->fault_at = cluster_wake(&sites.cluster, (size_t)t->fault.from, now);
+        cluster_wake(&sites.cluster, (size_t)t->fault.from, now + t->length);
+    }
+    if (t->fault.kind == KILL)
+        return isnan(t->fault_at) || t->has_restarted;
+    return t->fault.kind == INTERRUPT || !(now < t->fault_at + t->length);
 }
 
+static void
+signal_site(trial *t, size_t rank)
+{
+    const study_site *s = &sites.of[rank];
+
+    if (!t->has_signal && s->node != NULL && t->fault.kind == KILL)
+        study_cluster_kill(&sites, rank);
+    else if (!t->has_signal)
+        p2p_node_suspend(p2p_study_node_base(s->node));
+    t->has_signal = true;
+    if (cluster_now(&sites.cluster) < t->fault_at + t->length || t->has_restarted || s->node != NULL ||
+        s->results != NULL)
+        return;
+    t->has_restarted = true;
+    ck_ok(study_cluster_start(&sites, rank));
+}
+
+static p2p_status
+attend(void *user, size_t rank)
+{
+    trial *t = user;
+
+    if (t->fault.kind != CUT && (int)rank == t->fault.from && !isnan(t->fault_at))
+        signal_site(t, rank);
+    study_cluster_attend(&sites, rank);
+    return P2P_OK;
+}
+
+/* ---- the ends */
+
 /* The texts are compared after the names of the sites. A rehearsal rounds its sums differently. */
-static int
+static bool
 has_expected_tables(char *found)
 {
     char *a = strstr(found, "\"outside\""), *b = strstr(expected, "\"outside\"");
@@ -102,75 +132,64 @@ has_expected_tables(char *found)
             const double x = strtod(a, &a), y = strtod(b, &b);
 
             if (fabs(x - y) > 1e-10 * y)
-                return 0;
+                return false;
         } else if (*a++ != *b++)
-            return 0;
+            return false;
     return *a == *b;
 }
 
 static void
-check_end(trial *t, size_t rank, const p2p_event *event)
+demand(const trial *t, size_t rank, bool holds, const char *what)
 {
-    const p2p_study *study = p2p_node_study(t->cluster.node[rank]);
-    char *found;
-
-    if (study == NULL) {
-        ck_assert_msg(isinf(t->length) && event->error.status != P2P_OK && strstr(event->error.text, "node ") != NULL,
-                      "a cut of %g s at message %zu: site %zu has no tables: \"%s\"", t->length, t->step, rank,
-                      event->error.text);
-        return;
-    }
-    ck_ok(p2p_study_json(study, &found));
-    ck_assert_msg(has_expected_tables(found), "a cut of %g s at message %zu: site %zu has other tables:\n%.3000s",
-                  t->length, t->step, rank, found);
-    free(found);
-    t->results++;
+    if (!holds)
+        ck_abort_msg("a fault of %g s at message %zu: site %zu %s:\n%.1100s\n%.1100s\n%.1100s", t->length, t->step,
+                     rank, what, sites.of[0].log, sites.of[1].log, sites.of[2].log);
 }
 
-static p2p_status
-attend(void *user, size_t rank)
+static void
+check_end(trial *t, size_t rank)
 {
-    trial *t = user;
-    p2p_event event = { .size = sizeof event, .kind = P2P_EVENT_MORE };
+    const study_site *s = &sites.of[rank];
 
-    while (t->cluster.node[rank] != NULL && event.kind != P2P_EVENT_WAIT) {
-        ck_ok(p2p_node_step(t->cluster.node[rank], &event));
-        if (event.kind == P2P_EVENT_END) {
-            check_end(t, rank, &event);
-            cluster_exit(&t->cluster, rank);
-        }
+    if (s->results != NULL) {
+        demand(t, rank, has_expected_tables(s->results), "has other tables");
+        demand(t, rank, s->error.status == P2P_OK, "fails with the results");
+        demand(t, rank, s->ended_at < s->results_at + 3 * ROUND_TIMEOUT + 3, "serves for too long");
+        t->results++;
+        return;
     }
-    return P2P_OK;
+    demand(t, rank, isinf(t->length), "has lost the results by a short fault");
+    if (t->fault.kind == CUT || (int)rank != t->fault.from)
+        demand(t, rank, strstr(s->error.text, "node ") && strstr(s->error.text, "for the model"), "has no advice");
 }
 
 static trial
-run_trial(link_cut cut, size_t step, double length)
+run_trial(fault f, size_t step, double length)
 {
-    trial t = { .cut = cut, .step = step, .length = length, .cut_at = NAN };
+    trial t = { .fault = f, .step = step, .length = length, .fault_at = NAN };
 
-    ck_ok(cluster_open(&t.cluster, SITES, 0));
-    for (size_t rank = 0; rank < SITES; rank++) {
-        const p2p_node_config config = {
-            .size = sizeof config, .swarm = swarms[rank], .rank = rank, .identity = &identities[rank]
-        };
-
-        ck_ok(p2p_simulator_node(t.cluster.simulator, &t.cluster.node[rank], &config));
-        p2pi_sim_set_fate(t.cluster.node[rank]->driver.simulated.network, fate, &t);
-    }
-    ck_ok(cluster_run(&t.cluster, attend, &t, LONGEST_RUN));
-    cluster_close(&t.cluster);
+    ck_ok(study_cluster_reset(&sites));
+    sites.fate = fate;
+    sites.user = &t;
+    for (size_t rank = 0; rank < SITES; rank++)
+        ck_ok(study_cluster_start(&sites, rank));
+    demand(&t, 0, cluster_run(&sites.cluster, attend, &t, LONGEST_RUN) == P2P_OK, "or another one has no end");
+    sites.fate = NULL;
+    for (size_t rank = 0; rank < SITES; rank++)
+        check_end(&t, rank);
     return t;
 }
 
-START_TEST(a_cut_link_gives_the_right_tables_or_an_error)
+START_TEST(each_site_has_the_tables_or_says_what_to_do)
 {
-    const trial calm = run_trial(cuts[_i], SIZE_MAX, 0);
+    const trial calm = run_trial(faults[_i], SIZE_MAX, 0);
     size_t failures = 0;
 
-    ck_assert_uint_eq(calm.results, SITES);
+    for (size_t rank = 0; rank < SITES; rank++)
+        demand(&calm, rank, sites.of[rank].ended_at < 5, "waits without a fault");
     for (size_t step = 0; step < calm.messages; step++) {
-        ck_assert_uint_eq(run_trial(cuts[_i], step, SHORT).results, SITES);
-        failures += SITES - run_trial(cuts[_i], step, INFINITY).results;
+        run_trial(faults[_i], step, SHORT);
+        failures += SITES - run_trial(faults[_i], step, INFINITY).results;
     }
     ck_assert_uint_gt(failures, 0);
 }
@@ -182,9 +201,8 @@ main(void)
     Suite *suite = suite_create("study_cuts");
     TCase *tc = tcase_create("study_cuts");
 
-    tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_checked_fixture(tc, set_up, tear_down);
-    tcase_add_loop_test(tc, a_cut_link_gives_the_right_tables_or_an_error, 0, COUNT(cuts));
+    tcase_add_loop_test(tc, each_site_has_the_tables_or_says_what_to_do, 0, COUNT(faults));
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }

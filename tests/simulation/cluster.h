@@ -5,7 +5,7 @@
  *     table_study.c     sites with CSV files, as under p2popt node: signals, crashes, edited files and second runs
  *     program_study.c   programs with their own loops, which train several models in turn, leave early and crash
  *     fleet_study.c     one site is late, absent, or has a gradient that is not finite
- *     masked_study.c    a masked run over a faulty network, with sites that fail and return
+ *     masked_study.c    a study with masks over a faulty network, with sites that fail and return
  */
 #ifndef CLUSTER_H
 #define CLUSTER_H

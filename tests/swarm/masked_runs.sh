@@ -1,33 +1,26 @@
 #!/bin/sh
-# Masked runs of three processes. tests/simulation/check_masks.c examines the frames.
+# Failures in a study of three processes. tests/simulation/check_masks.c examines the frames.
 . "$SRCDIR/tests/swarm_lib.sh"
 
-# table SEED ROWS: patients whose ages differ between the sites.
-table() {
-    awk -v s="$1" -v rows="$2" 'function u() { s = (s * 16807) % 2147483647; return s / 2147483647 }
-        BEGIN { shift = 3 * s; print "age,glucose,ill"; u(); u()
-                for (j = 0; j < rows; j++) { a = 30 + shift + 40 * u(); g = 4 + 3 * u()
-                                             printf "%.0f,%.1f,%d\n", a, g, 150 * u() < a + 5 * g } }'
-}
-for i in 0 1 2; do
-    mkdir $i && table $((i + 1)) $((60 - 15 * i)) >$i/mine.csv
+for rank in 0 1 2; do
+    mkdir $rank && awk -v site=$rank -v rows=$((240 - 40 * rank)) -f "$SRCDIR/tests/study/patients.awk" >$rank/mine.csv || exit 99
 done
-{ cat 0/mine.csv && tail -q -n +2 1/mine.csv 2/mine.csv; } >all.csv
+export XDG_STATE_HOME="$work/state"
 
-# describe PROBLEM [OPTION]...: the table is not at this path, as on the machine of a coordinator.
+# describe [OPTION]...
 describe() {
-    rm -rf s
-    "$P2POPT" init --nodes 3 --output s --shard own --data csv:label=ill,scale=standard:mine.csv --problem "$@" \
-        >init.out 2>&1 || { cat init.out; return 1; }
-    sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
-    rm -rf ./?/out
+    rm -rf s ./?/out
+    "$P2POPT" init --nodes 3 --output s --shard own --topology complete --method cold --data csv:label=status:mine.csv \
+        "$@" >init.out 2>&1 || { cat init.out; return 1; }
+    sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|; s|^data: .*|data: mine.csv|" s/swarm.yaml >swarm.yaml
+    { echo "study: |" && sed 's/^/  /' "$SRCDIR/tests/study/features.yaml"; } >>swarm.yaml
 }
 # start RANK [OPTION]...
 start() {
     rank=$1
     shift
-    (cd "$rank" && exec "$P2POPT" node --swarm ../swarm.yaml --rank "$rank" --output out --allow-unmasked \
-        --certificate "../s/node-$rank.cert_secret" "$@") >"$rank.out" 2>"$rank.err" &
+    (cd "$rank" && exec "$P2POPT" node --swarm ../swarm.yaml --output out --certificate "../s/node-$rank.cert_secret" "$@") \
+        >"$rank.out" 2>"$rank.err" &
     eval "pid$rank=$!"
     started="$started $!"
 }
@@ -37,48 +30,56 @@ all_end_with() {
         is "$status" "$1" status || { cat ?.err; return 1; }
     done
 }
-entries() { tail -c +129 "$1" | od -An -v -w8 -t f8; }
+have_calm_results() { all_end_with 0 && cmp calm.json 0/out/study.json && cmp calm.json 2/out/study.json; }
+records() { cat state/p2popt/records/*/record; }
+# Site 2 is killed after some sums.
+interrupt() { describe "$@" && start 0 && start 1 && start 2 --kill-after 7 && ends "$pid2" 60; }
 
-fits() {
-    describe "$1" && said init.out "method $2" "masks" && start 0 && start 1 && start 2 && all_end_with 0 &&
-        said 2.err "the run is masked" || return 1
-    rm -rf pooled
-    "$P2POPT" solve --data csv:label=ill,scale=standard:all.csv --problem "$1" --output pooled || return 1
-    entries pooled/solution.npy >expected
-    entries 2/out/node-2.npy | paste - expected |
-        awk '{ print; if (($1 - $2)^2 > 1e-12) wrong = 1 } END { exit wrong || NR != 3 }'
+calm() {
+    describe && start 0 && start 1 && start 2 && all_end_with 0 && said 2.err "after masked sums over all 3 sites" &&
+        cp 1/out/study.json calm.json && records >calm.records && is "$(ls state/p2popt/pins)" "" pins &&
+        said 1/out/sent.jsonl '"masked":true' '"first","to":0,"message":"data","from_rows":true' '"total","to":2,"message":"data"'
 }
-check "auto masks the lasso, which gets the model of the pooled table" fits lasso:lambda=0.01 proximal-newton
-check "so it does for Huber's loss" fits huber:lambda=0.01 proximal-newton
-check "and for logistic regression" fits logistic:lambda=0.01 newton
-cp 0/out/node-0.npy calm.npy
+check "three nodes run the study of their description, and log what they send" calm
 
 ask() {
     "$P2POPT" status --json --swarm swarm.yaml --certificate s/node-0.cert_secret \
         "$(grep -o "ipc://[^\" ]*" swarm.yaml | sed -n "$(($1 + 1))p")" >"status-$1.json"
 }
 returns() {
-    describe logistic:lambda=0.01 --report-every 1 && start 0 && start 1 && start 2 --kill-after 2 &&
-        ends "$pid2" 60 && wait_for 60 said 0.err "waiting for node 2" && wait_for 60 said 1.err "waiting for node 2" &&
-        ask 0 && ask 1 || return 1
-    is "$(json value <status-1.json)" "$(json value <status-0.json)" "loss in the status of node 1" &&
-        said status-1.json '"accuracy": null' && said 1.err accuracy &&
-        start 2 && all_end_with 0 && cmp calm.npy 2/out/node-2.npy && cmp calm.npy 0/out/node-0.npy
+    interrupt && wait_for 60 said 0.err "the study begins again" && ask 1 &&
+        said status-1.json '"value": null' '"accuracy": null' && start 2 && have_calm_results && records | cmp - calm.records
 }
-check "the sites wait for a killed one, show no values of their own, and get the same result" returns
+check "the sites wait for a killed one, show no values, and get the same results without a new sum" returns
 
 other_table() {
-    describe logistic && start 0 && start 1 && start 2 --kill-after 1 && ends "$pid2" 60 &&
-        cp 2/mine.csv whole.csv && sed -i 2d 2/mine.csv && start 2 && ends "$pid2" 60 && mv whole.csv 2/mine.csv &&
-        is "$status" 1 status && said 2.err "has changed since this masked run began" && start 2 && all_end_with 0
+    interrupt && cp 2/mine.csv whole.csv && sed -i 2d 2/mine.csv && start 2 --allow-unmasked && ends "$pid2" 60 &&
+        mv whole.csv 2/mine.csv && is "$status" 1 status && said 2.err "the table has changed since this study began" &&
+        wait_for 60 said 0.err "its table has changed" && start 2 && have_calm_results && records | cmp - calm.records
 }
 check "a site cannot return with another table" other_table
 
-stays_away() {
-    describe logistic:lambda=0.01 --connect-timeout 5 && start 0 && start 1 && start 2 --kill-after 2 || return 1
-    ends "$pid0" 60
-    is "$status" 1 status && said 0.err "because node 2 has not returned" && test -s 0/out/model.json
+suspended() {
+    interrupt && wait_for 60 said 1.err "the study begins again" && kill "$pid1" && ends "$pid1" 60 && is "$status" 1 status &&
+        said 1.err "stopped before the study was complete" && start 1 && start 2 && have_calm_results
 }
-check "without it, they end with their last model" stays_away
+check "a site that is stopped says that it has no results, and may return" suspended
+
+stays_away() {
+    interrupt --connect-timeout 8 || return 1
+    for pid in $pid0 $pid1; do
+        ends "$pid" 60
+        is "$status" 1 status || return 1
+    done
+    cat 0.err 1.err >both.err && said both.err "the study has waited for 8 s" "node 2 is missing" && [ ! -e 0/out/study.json ]
+}
+check "without it, they end without results" stays_away
+
+new_site() {
+    describe && sed -i 's/^previous:.*/previous: "1:0"/' swarm.yaml && start 1 && ends "$pid1" 60 && is "$status" 2 status &&
+        said 1.err "new in this generation" --allow-unmasked && sed -i 's/"1:0"/"2:0"/' swarm.yaml &&
+        start 1 --dry-run && ends "$pid1" 60 && said 1.out "with masks" && ! grep "new in this" 1.out
+}
+check "the new sites of a generation learn that their sums can be computed" new_site
 
 plan

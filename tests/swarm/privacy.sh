@@ -108,9 +108,8 @@ needs_consent() { # TEXT
 unmasked() { # NODES [OPTION]...
     tables && describe "$@" && needs_consent "the neighbours will see" && [ ! -e 1/out/sent.jsonl ]
 }
-exact() { tables && describe 3 && needs_consent "the run is no study" && [ ! -e 1/out/sent.jsonl ]; }
-check "a run that is no study needs the consent, also with masks" exact
-check "a robust aggregator needs the consent" unmasked 3 --method dgd --aggregator trimmed-mean:f=1 --topology complete
+check "a run that is no study needs the consent" unmasked 3
+check "a robust aggregator needs it" unmasked 3 --method dgd --aggregator trimmed-mean:f=1 --topology complete
 check "a sparse graph needs it" unmasked 4 --topology ring
 check "compression needs it" unmasked 3 --compressor qinf:bits=4
 sketched() { unmasked 3 --method tree-lbfgs && needs_consent "sketches of the Hessian"; }
@@ -121,30 +120,24 @@ check "one option is enough for two sites" agreed
 given_sites() { tables && refuses 2 "2 sites: expected at least 3" --limits sites=3; }
 check "the consent does not lower a limit that the operator has given" given_sites
 
-new_site() {
-    describe 3 && sed -i 's/^previous:.*/previous: "1:0"/' swarm.yaml && needs_consent "new in this generation" &&
-        sed -i 's/"1:0"/"2:0"/' swarm.yaml && alone --dry-run && ! grep "new in this" 1.out
-}
-check "the new sites of a generation learn that their sums can be computed" new_site
-
 # ---- the dry run and the sent log
 
 dry_run() {
-    tables 'treated = 1' && describe 3 && alone --dry-run && [ ! -e 1/out ] && ! grep -e mean 1.out &&
-        said 1.out "node 0" "node 2" "rows: 40" 'levels "female", "male"' 'levels "no", "yes"' "warnings" "with masks" \
-            'column "treated" has one value here' "rows=11,sites=3,level-rows=3,sums=200"
+    tables && describe 3 && alone --dry-run && [ ! -e 1/out ] &&
+        said 1.out "node 0" "node 2" "rows: 40" 'levels "female", "male"' 'levels "no", "yes"' "warnings" "has no masks" \
+            "rows=11,sites=1,level-rows=3,sums=200"
 }
-check "the dry run lists the receivers, the readable facts and the exceptions of the masks" dry_run
+check "the dry run lists the receivers, the readable facts and the limits" dry_run
 dry_run_unmasked() {
     tables 'glucose = j' && describe 2 --data csv:label=ill,scale=range:mine.csv && alone --dry-run &&
         said 1.out "40 values, mean 19.5" "minimum 0, maximum 39" '20 x "female"' "may compute rows"
 }
-check "without masks, it prints the sums themselves" dry_run_unmasked
+check "it prints the sums themselves" dry_run_unmasked
 record() {
     tables && describe 3 && alone --dry-run && grep -v "^The node needs\|^This was a dry" 1.out >expected && trains --json &&
         head -n 1 1/out/sent.jsonl >start && said start "$(sed 's/"/\\"/g; s/$/\\n/' expected | tr -d '\n')" &&
         said start "\"endpoint\":\"ipc://$work/" && ! grep -v '^{"time":"20[0-9-]*T[0-9:]*Z",' 1/out/sent.jsonl &&
-        said 1/out/sent.jsonl '"first","to":0,"message":"sum","from_rows":true' '"total","to":2,"message":"sum"' &&
+        said 1/out/sent.jsonl '"first","to":0,"message":"columns","from_rows":true' '"total","to":0,"message":"columns"' &&
         [ "$(grep '"total","to":[0-9]' 1/out/sent.jsonl | json bytes | awk '{ sum += $1 } END { print sum }')" -ge \
             "$(json bytes_out <1.out)" ]
 }

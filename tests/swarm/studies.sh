@@ -127,7 +127,7 @@ check "and if it has too few rows for its limits" refusal limits "" "expected at
 
 other_run() {
     p2popt invite --nodes 3 0/mine.csv --label visits --problem ridge --yes $here 2>err
-    is $? 2 status && said err "this run is no study, because a study has no problem ridge" "--yes does not"
+    is $? 2 status && said err "this run is no study and has no p-values, because a study has no problem ridge" "--yes does not"
 }
 check "a short form that is no study says why, and needs the consent" other_run
 plan

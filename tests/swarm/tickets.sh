@@ -142,7 +142,7 @@ restart() {
 }
 check "a graph travels inline, and a crashed site restarts with the printed command" restart
 
-# Two sites have no masks.
+# Masks hide nothing from the second of two sites.
 consent() {
     scene consent && ! p2popt invite --nodes 2 0/mine.csv --label outcome $here --yes >tickets 2>err && [ ! -s tickets ] &&
         said err "--allow-unmasked agrees to this, but --yes does not" || return 1
@@ -152,7 +152,7 @@ consent() {
     talk 1 1 'y\ny\ny\n' "p2popt join $(ticket 2) mine.csv" && exits 0 0 && exits 1 0 &&
         said 1.log "although other sites may compute rows of this site" "--output mine-model --allow-unmasked"
 }
-check "a yes on the terminal is the consent to a run without masks, and --yes is not" consent
+check "a yes on the terminal is the consent to a study of two sites, and --yes is not" consent
 
 typed_ahead() {
     scene ahead && start 0 0 python3 -c '
@@ -199,7 +199,7 @@ check "after a dry run, the printed command starts the site" late_start
 
 hidden_guests() {
     scene hidden && invite --nodes 3 $here && join 1 1 --host nat && join 2 2 --host nat &&
-        first=$(ticket 1) && second=$(ticket 2) && logs 0 "star needs no such edge, but has no masks" && logs 2 "cannot reach each other" &&
+        first=$(ticket 1) && second=$(ticket 2) && logs 0 "cannot reach each other" && logs 2 "cannot reach each other" &&
         kill $pid0 && exits 0 1 && kill $pid1 $pid2 && exits 1 1 && exits 2 1 && invite --nodes 3 $here --topology star --allow-unmasked &&
         start 1 1 p2popt join "$first" mine.csv --yes --host nat --allow-unmasked &&
         start 2 2 p2popt join "$second" mine.csv --yes --host nat --allow-unmasked && has_pooled_fit

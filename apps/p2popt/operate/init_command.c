@@ -307,14 +307,9 @@ print_stop_hint(const init_request *p, const p2p_swarm *swarm)
 static void
 print_consent_hint(const p2p_swarm *swarm)
 {
-    const char *why = p2p_swarm_unmasked(swarm);
-
     if (p2p_swarm_size(swarm) > 1 && has_own_tables(swarm))
-        terminal_line(stderr,
-                      "p2popt init: the run %s%s: each operator must agree with --allow-unmasked, and --dry-run "
-                      "shows what the other sites will see",
-                      why != NULL ? "has no masks, because " : "is no study, so its sums are exact",
-                      why != NULL ? why : "");
+        terminal_line(stderr, "p2popt init: the run is no study, and has no masks: each operator must agree with "
+                              "--allow-unmasked, and --dry-run shows what the other sites will see");
 }
 
 static void

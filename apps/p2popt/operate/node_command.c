@@ -29,7 +29,6 @@
 #include "web/swarm_poll.h"
 
 #include <math.h>
-#include <p2popt/unstable/masks.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,6 +39,7 @@ enum { LONG_WAIT = 120 /* seconds */ };
 typedef struct {
     node_request *request;
     p2p_swarm *swarm;
+    p2p_study_node *study; /* NULL: the swarm has none. Otherwise it owns the node */
     failed_sites failed;
     control_socket *socket;
     metrics_server *server;
@@ -99,16 +99,6 @@ on_signal(int number)
     p2p_node_suspend(running);
 }
 
-/* The page of a masked run may be shown to other sites, so it has no values of this site alone. */
-static void
-keep_pooled_values(json_t *line, const p2p_health *health)
-{
-    json_object_set_new(line, "value", json_number(health->value));
-    json_object_del(line, "accuracy");
-    json_object_del(line, "validation_value");
-    json_object_del(line, "validation_accuracy");
-}
-
 static void
 write_metrics(node_run *run, const p2p_report *r)
 {
@@ -131,8 +121,6 @@ write_metrics(node_run *run, const p2p_report *r)
         fputc('\n', run->metrics.stream);
         fflush(run->metrics.stream);
     }
-    if (p2p_swarm_unmasked(run->swarm) == NULL)
-        keep_pooled_values(line, &health);
     dashboard_point(run->request->page.board, line);
 }
 
@@ -213,14 +201,10 @@ write_results(node_run *run, const node_outcome *outcome)
     int status = EXIT_OK;
     p2p_status st;
 
-    if (run->request->output == NULL || (x.data == NULL && p2p_node_study(running) == NULL))
+    if (run->request->output == NULL || x.data == NULL)
         return EXIT_OK;
     if (!run->replaces && (st = earlier_result_keep(run->request->output, run->request->rank)) != P2P_OK)
         status = report_failure(run, st);
-    if (p2p_node_study(running) != NULL)
-        return (st = p2p_study_write(p2p_node_study(running), run->request->output)) == P2P_OK
-                   ? status
-                   : report_failure(run, st);
     snprintf(path, sizeof path, "%s/node-%zu.npy", run->request->output, run->request->rank);
     if ((st = output_commit_with(&run->metrics, &(p2p_array){ (void *)x.data, x.dim, 1, 1, x.type }, path)) != P2P_OK)
         status = report_failure(run, st);
@@ -270,6 +254,8 @@ on_round(void *user, uint32_t round)
         signals_die(SIGKILL);
     has_rounds = 1;
     service_works();
+    if (run->study != NULL)
+        return;
     if (run->request->output != NULL) {
         const p2p_view x = p2p_node_solution(running);
 
@@ -342,9 +328,7 @@ on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
 
     if (health->end == P2P_END_NONE && misses_site(health, neighbours))
         log_remedy(run);
-    if (health->end == P2P_END_TOLERANCE && !run->has_kept && p2p_node_study(running) != NULL)
-        keep_results(run); /* a study has no reports */
-    if (has_rounds)        /* a node that waits for other sites does not hang */
+    if (has_rounds) /* a node that waits for other sites does not hang */
         service_works();
     dashboard_health(run->request->page.board, health, neighbours);
     if (run->request->report_health)
@@ -479,6 +463,52 @@ withdraw_node(p2p_node_config config, p2p_status status)
 }
 
 static p2p_status
+make_node(node_run *run, const p2p_node_config *config, p2p_node **out)
+{
+    p2p_status st;
+
+    if (p2p_swarm_study(run->swarm) == NULL)
+        return p2p_node_new(out, config);
+    st = p2p_study_node_new(&run->study, config, NULL);
+    *out = p2p_study_node_base(run->study);
+    return st;
+}
+
+/* Returns an exit status. */
+static int
+write_study(node_run *run)
+{
+    const char *folder = run->request->output;
+    int status = EXIT_OK;
+    p2p_status st;
+
+    if (folder == NULL)
+        return EXIT_OK;
+    if (!run->replaces && (st = earlier_result_keep(folder, run->request->rank)) != P2P_OK)
+        status = report_failure(run, st);
+    if ((st = p2p_study_write(p2p_study_node_results(run->study), folder)) != P2P_OK)
+        status = report_failure(run, st);
+    return status;
+}
+
+/* The results are written before the site serves the other sites. */
+static p2p_status
+run_study(node_run *run)
+{
+    p2p_study_event event;
+    p2p_status st;
+
+    do {
+        st = p2p_study_node_wait(run->study, &event);
+        if (event == P2P_STUDY_RESULTS)
+            run->written = write_study(run);
+    } while (event != P2P_STUDY_END);
+    if (st == P2P_OK && p2p_study_node_results(run->study) == NULL)
+        return p2p_fail(P2P_EUSER, "stopped before the study was complete: there are no results");
+    return st;
+}
+
+static p2p_status
 run_node(node_run *run)
 {
     p2p_node_config config = { .size = sizeof config,
@@ -509,7 +539,7 @@ run_node(node_run *run)
         st = prepare_files(run, &config);
     config.validation = run->validation.problem;
     if (st == P2P_OK)
-        st = p2p_node_new(&node, &config);
+        st = make_node(run, &config, &node);
     running = node;
     reading = NULL;
     if (st == P2P_OK)
@@ -520,7 +550,10 @@ run_node(node_run *run)
         withdraw_node(config, st);
     p2p_identity_clear(&identity);
     p2p_identity_clear(&run->request->launch.place.identity);
-    if (st == P2P_OK && (st = p2p_node_run(node)) == P2P_ETIMEDOUT && !has_rounds)
+    if (st != P2P_OK)
+        return st;
+    st = run->study != NULL ? run_study(run) : p2p_node_run(node);
+    if (st == P2P_ETIMEDOUT && (run->study != NULL || !has_rounds))
         log_remedy(run);
     return st;
 }
@@ -544,6 +577,21 @@ print_results(const node_run *run, const node_outcome *outcome, p2p_status st, i
     failed_sites_print(&run->failed, run->swarm, run->request->json ? stderr : stdout);
 }
 
+/* Print the results, and return the exit status. */
+static int
+conclude_study(node_run *run, p2p_status st)
+{
+    const p2p_study *results = p2p_study_node_results(run->study);
+    const int failure = st == P2P_OK ? run->written : report_failure(run, st);
+    int status;
+
+    if (results == NULL)
+        return failure;
+    status = study_print(&node_command, results, run->written == EXIT_OK ? run->request->output : NULL,
+                         run->request->json);
+    return failure != EXIT_OK ? failure : status;
+}
+
 /* Write and print the results, and return the exit status. */
 static int
 conclude(node_run *run, p2p_status st)
@@ -557,12 +605,6 @@ conclude(node_run *run, p2p_status st)
         report_early_end(run);
     if (run->request->report_fd >= 0)
         return failure;
-    if (p2p_node_study(running) != NULL) {
-        const int status = study_print(&node_command, p2p_node_study(running),
-                                       run->written == EXIT_OK ? run->request->output : NULL, run->request->json);
-
-        return failure != EXIT_OK ? failure : status;
-    }
     /* A launcher takes status 0 for a complete job, and would not restart it. */
     run->missed =
         run->outcome.reached == 0 || (run->request->is_launched && p2p_node_end(running) == P2P_END_STOPPED);
@@ -582,14 +624,18 @@ static void
 close_node(node_run *run)
 {
     p2p_node *node = running;
+    const p2p_end end = p2p_study_node_results(run->study) != NULL ? P2P_END_TOLERANCE : p2p_node_end(node);
 
     output_abandon(&run->metrics);
     swarm_poll_destroy(&run->poll);
-    web_page_close(&run->request->page, run_end_name(p2p_node_end(node)));
+    web_page_close(&run->request->page, run_end_name(end));
     metrics_server_destroy(&run->server);
     control_socket_destroy(&run->socket);
     running = NULL;
-    p2p_node_destroy(&node);
+    if (run->study != NULL)
+        p2p_study_node_destroy(&run->study);
+    else
+        p2p_node_destroy(&node);
     saving_clear(&run->request->saving);
     node_validation_clear(&run->validation);
     p2p_swarm_destroy(&run->swarm);
@@ -618,10 +664,13 @@ dry_run(node_run *run)
 static int
 real_run(node_run *run)
 {
+    p2p_status st;
+
     if (run->request->report_fd >= 0 || run->request->is_quiet)
         progress_quiet();
     log_file_open(run->request->log); /* after an error, prepare_files tries again and withdraws the node */
-    return conclude(run, run_node(run));
+    st = run_node(run);
+    return p2p_swarm_study(run->swarm) != NULL ? conclude_study(run, st) : conclude(run, st);
 }
 
 int

@@ -10,7 +10,7 @@ enum { OPTION_LIMITS = 650, OPTION_ALLOW_UNMASKED, OPTION_DRY_RUN };
 #define SITE_OPTIONS                                                                                                 \
     OPTION_GROUP("Privacy of the own table"),                                                                        \
     { "dry-run", OPTION_DRY_RUN, NULL, "print everything that would leave this site, and send nothing" },            \
-    { "limits", OPTION_LIMITS, "LIMITS", "limits of this site [rows=11,sites=3,level-rows=3,sums=200]" },            \
+    { "limits", OPTION_LIMITS, "LIMITS", "limits of this site [rows=11,sites=1,level-rows=3,sums=200]" },            \
     { "allow-unmasked", OPTION_ALLOW_UNMASKED, NULL, "agree to a run in which others may compute rows of this site" }
 /* clang-format on */
 

@@ -5,7 +5,7 @@
  * description changes them. `limits` is "none", or a list of these options:
  *
  *     rows=11          minimum rows at this site
- *     sites=3          minimum number of sites. The consent to a run without masks lowers the default to 1
+ *     sites=1          minimum number of sites. A study of two sites needs the consent
  *     level-rows=3     minimum rows at this site of each level, unless there are none
  *     sums=200         maximum number of sums that the table gives, over all its studies
  *

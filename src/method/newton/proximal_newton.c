@@ -448,5 +448,5 @@ static const p2p_option options[] = { P2PI_END };
 
 P2PI_METHOD(proximal_newton, proximal_newton, sum, "proximal-newton",
             "damped Newton method on summed Hessians, also with a 1-norm or a set", "arXiv:1206.1623", options,
-            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_SUMS, .start = start, P2PI_STAGES(stages),
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX, .start = start, P2PI_STAGES(stages),
             .compressor = "identity", .conclude = conclude);

@@ -90,10 +90,8 @@ typedef struct {
     uint32_t rank, session;
     size_t dim;
     p2p_dtype type;
-    size_t tolerated;  /* number of Byzantine neighbours that the aggregator tolerates */
-    int masked;        /* for components. node/protocol asks its mode instead */
-    int patient;       /* a round may continue without late neighbours (swarm key patience) */
-    uint64_t silenced; /* a bit for each kind of message that the node neither sends nor accepts */
+    size_t tolerated; /* number of Byzantine neighbours that the aggregator tolerates */
+    int patient;      /* a round may continue without late neighbours (swarm key patience) */
     uint64_t fingerprint;
     p2pi_arena *arena;
     p2pi_link *link;
@@ -144,12 +142,6 @@ typedef enum {
 
 /** Set the reason of a change, and return the change. */
 #define p2pi_because(change, ...) (p2p_fail(P2P_EPROTO, __VA_ARGS__), (change))
-
-static inline int
-p2pi_is_silenced(const p2pi_node_state *node, p2pi_kind kind)
-{
-    return (node->silenced >> kind & 1) != 0;
-}
 
 /** The description decides, so that all transports count the same bytes. */
 static inline int

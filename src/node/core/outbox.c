@@ -4,6 +4,7 @@
 #include "wire/bundle.h"
 #include "wire/short_header.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -28,6 +29,7 @@ struct p2pi_outbox {
     uint32_t previous;    /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
     p2pi_record_fn *note; /* NULL: there is no record */
     void *record;
+    int record_errno; /* of the first message to a neighbour that the record has refused */
     packet_slot *buffers;
     size_t buffer_count;
     struct {
@@ -60,10 +62,21 @@ p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record)
     self->record = record;
 }
 
-static int
+int
+p2pi_outbox_record_error(const p2pi_outbox *self)
+{
+    return self->record_errno;
+}
+
+/* The run needs no reply to a request. Without any other message, the node and its neighbours would wait in vain. */
+static bool
 record_packet(p2pi_outbox *self, size_t receiver, const p2pi_packet *packet, size_t sent)
 {
-    return self->note == NULL || self->note(self->record, receiver, packet, sent);
+    if (self->note == NULL || self->note(self->record, receiver, packet->bytes, packet->len, sent))
+        return true;
+    if (receiver != P2PI_NOBODY && self->record_errno == 0)
+        self->record_errno = errno;
+    return false;
 }
 
 void
@@ -116,23 +129,11 @@ header_for(const p2pi_outbox *self, size_t i, p2pi_header h)
     return h;
 }
 
-/* No component asks for such a message. This check keeps a later mistake from revealing rows. */
-static int
-is_silenced(const p2pi_outbox *self, p2pi_kind kind)
-{
-    if (!p2pi_is_silenced(self->node, kind))
-        return 0;
-    p2pi_node_log(self->node, 0, "a masked run does not send the message \"%s\"", p2pi_kind_name(kind));
-    return 1;
-}
-
 p2pi_packet *
 p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload)
 {
     p2pi_packet *packet;
 
-    if (is_silenced(self, header->kind))
-        return NULL;
     if ((packet = self->node->link->vt->packet(self->node->link, P2PI_HEADER_BYTES + header->payload)) == NULL) {
         p2pi_node_log(self->node, 0, "no memory for a message of %zu bytes", header->payload);
         return NULL;
@@ -468,8 +469,6 @@ p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task)
     p2pi_header header = p2pi_outbox_header(self, P2PI_DATA, self->node->round, task->message.len);
     p2p_status st = P2P_OK;
 
-    if (is_silenced(self, P2PI_DATA))
-        return p2p_fail(P2P_ENOTSUP, "node %u: a masked run sends no vectors", self->node->rank);
     header.hop = (uint8_t)task->hop;
     header.doublings = (uint8_t)task->message.doublings;
     header.number = (uint16_t)task->number;

@@ -5,19 +5,23 @@
 #include "engine/engine.h"
 #include "node/core/node_state.h"
 
+#include <stdbool.h>
+
 typedef struct p2pi_outbox p2pi_outbox;
 
 p2pi_outbox *p2pi_outbox_new(const p2pi_node_state *node);
 void p2pi_outbox_free(p2pi_outbox *self);
 
 /**
- * Is called before and after a packet is sent. If the first call returns 0, the packet is not sent.
+ * Is called before and after a packet is sent. If the first call returns false, with errno, the packet is not sent.
  * receiver: a rank, or P2PI_NOBODY for a reply. sent: its bytes on the network; 0 in the first call.
  */
-typedef int p2pi_record_fn(void *record, size_t receiver, const p2pi_packet *packet, size_t sent);
+typedef bool p2pi_record_fn(void *record, size_t receiver, const uint8_t *message, size_t len, size_t sent);
 /** List all further messages in a record, which is borrowed. */
 void p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record);
-/** Send neither short headers nor bundles: a hostile link changes each message, and an audit reads each one. */
+/** Returns the errno with which the record has refused a message to a neighbour, or 0. */
+int p2pi_outbox_record_error(const p2pi_outbox *self);
+/** Send neither short headers nor bundles, because a hostile link changes each message. */
 void p2pi_outbox_use_full_headers(p2pi_outbox *self);
 /** Set the votes on the end of the run (termination.h) for all further headers. */
 void p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop);
@@ -28,7 +32,7 @@ void p2pi_outbox_hold(p2pi_outbox *self);
 void p2pi_outbox_flush(p2pi_outbox *self);
 
 p2pi_header p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size_t len);
-/** Make a packet. payload NULL: the caller writes it. Returns NULL without memory or for a silenced kind, and logs that. */
+/** Make a packet. payload NULL: the caller writes it. Returns NULL without memory, and logs that. */
 p2pi_packet *p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
 /** Send a packet, which may be NULL. The caller can send it again. */
 int p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet);

@@ -13,7 +13,6 @@
 #include "topology/graph_paths.h"
 
 #include <p2popt/unstable/topology_details.h>
-#include <sodium.h>
 #include <string.h>
 
 /* The layers are not known before the sites have pooled their columns. */
@@ -110,18 +109,6 @@ add_plugins(p2pi_hello *hello, const p2pi_description *v)
     return text[0] != '\0' ? p2pi_hello_add(hello, "plug-ins", "%s", text) : P2P_OK;
 }
 
-static p2p_status
-add_study(p2pi_hello *hello, const char *text)
-{
-    uint8_t hash[crypto_generichash_BYTES_MIN];
-    char hex[2 * sizeof hash + 1];
-
-    if (text == NULL)
-        return P2P_OK;
-    crypto_generichash(hash, sizeof hash, (const uint8_t *)text, strlen(text), NULL, 0);
-    return p2pi_hello_add(hello, "study", "hash %s", sodium_bin2hex(hex, sizeof hex, hash, sizeof hash));
-}
-
 /* The path of a graph file differs between machines. The hash covers its content. */
 static p2p_status
 leave_out(void *user, p2p_text *path)
@@ -145,7 +132,6 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
     strcpy(graph.s, v->topology.s);
     if ((st = p2pi_graph_paths_map("topology", &graph, leave_out, NULL)) != P2P_OK ||
         (st = p2pi_hello_open(hello)) != P2P_OK || (st = p2pi_hello_add(hello, "name", "%s", v->name.s)) != P2P_OK ||
-        (st = add_study(hello, node->swarm->study)) != P2P_OK ||
         (st = p2pi_hello_add(hello, "method", "%s", v->method.s)) != P2P_OK ||
         (st = add_compressor(hello, node, problem)) != P2P_OK ||
         (st = p2pi_hello_add(hello, "aggregator", "%s", v->aggregator.s)) != P2P_OK ||
@@ -161,8 +147,6 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
         return st;
     if (v->tolerate > 0 && (st = p2pi_hello_add(hello, "tolerate", "%lld, rows %s", (long long)v->tolerate,
                                                 v->rows.s[0] != '\0' ? v->rows.s : "not given")) != P2P_OK)
-        return st;
-    if (node->masked && (st = p2pi_hello_add(hello, "masks", "yes")) != P2P_OK)
         return st;
     if (v->previous.s[0] != '\0' && (st = p2pi_hello_add(hello, "previous", "%s", v->previous.s)) != P2P_OK)
         return st;

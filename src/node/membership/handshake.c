@@ -229,8 +229,7 @@ p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, cons
     if (welcome.session != h->number) {
         *h = (p2pi_session){ welcome.session, h->welcomer, -INFINITY, .welcomed = h->welcomer == welcome.session };
         p2pi_handshake_greet(self, i);
-    } else if ((self->node->phase == P2PI_RUNNING || self->node->masked) &&
-               self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
+    } else if (self->node->phase == P2PI_RUNNING && self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
         p2pi_handshake_greet_again(self, i);
     h->greeted = 1;
     p2pi_outbox_control(self->outbox, i, P2PI_WELCOME, self->node->round, bytes, p2pi_welcome_write(bytes, &welcome));

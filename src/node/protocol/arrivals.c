@@ -105,11 +105,9 @@ dispatch(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, const 
         change = check_session(self, message);
     if (change != P2PI_ACCEPTED)
         return change;
-    if (p2pi_is_silenced(&self->node, message->header.kind))
-        return p2pi_because(P2PI_INVALID, "%s in a masked run", p2pi_kind_name(message->header.kind));
     if (!(rules->phases >> self->node.phase & 1))
         return rules->limit == P2PI_UNLIMITED ? P2PI_UNNEEDED : P2PI_NO_CHANGE; /* the others have been counted */
-    return expand(&self->node, message) ? rules->take[self->mode->handler](self, message) : P2PI_NO_CHANGE;
+    return expand(&self->node, message) ? rules->take(self, message) : P2PI_NO_CHANGE;
 }
 
 static void

@@ -6,7 +6,6 @@
 #include "node/membership/fingerprint.h"
 #include "node/protocol/engine_setup.h"
 #include "node/protocol/estimating.h"
-#include "node/protocol/message_kinds.h"
 #include "node/protocol/recording.h"
 #include "problem/problems.h"
 #include "swarm/round_limit.h"
@@ -14,7 +13,6 @@
 
 #include <math.h>
 #include <p2popt/local.h>
-#include <p2popt/unstable/masks.h>
 #include <stdlib.h>
 
 static p2p_status
@@ -105,7 +103,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
         (needs_roster(self) && (self->roster = p2pi_roster_new(node, outbox, &node->roster)) == NULL) ||
         (self->start_values = p2pi_start_values_new(node, outbox)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
-    if (self->given.attack != NULL || node->masked)
+    if (self->given.attack != NULL)
         p2pi_outbox_use_full_headers(outbox);
     st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id);
     return st == P2P_OK ? p2pi_tables_resume(self->tables, self->checkpoints) : st;
@@ -138,22 +136,18 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
     p2pi_settings settings;
     p2p_status st;
 
-    self->node =
-        (p2pi_node_state){ .swarm = config->swarm,
-                           .values = &config->swarm->values,
-                           .start = config->start,
-                           .layout = config->swarm->layout,
-                           .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
-                           .rank = (uint32_t)config->rank,
-                           .session = self->setup.session,
-                           .type = (p2p_dtype)config->swarm->values.dtype,
-                           .masked = config->swarm->study != NULL || p2p_swarm_unmasked(config->swarm) == NULL,
-                           .patient = !isinf(config->swarm->values.patience_seconds),
-                           .mean_weight = 1,
-                           .on_log = config->on_log,
-                           .user = config->user };
-    self->mode = self->node.masked ? &p2pi_masked_mode : &p2pi_synchronous_mode;
-    self->node.silenced = p2pi_kinds_without_handler(self->mode);
+    self->node = (p2pi_node_state){ .swarm = config->swarm,
+                                    .values = &config->swarm->values,
+                                    .start = config->start,
+                                    .layout = config->swarm->layout,
+                                    .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
+                                    .rank = (uint32_t)config->rank,
+                                    .session = self->setup.session,
+                                    .type = (p2p_dtype)config->swarm->values.dtype,
+                                    .patient = !isinf(config->swarm->values.patience_seconds),
+                                    .mean_weight = 1,
+                                    .on_log = config->on_log,
+                                    .user = config->user };
     self->join_from = P2PI_NOBODY;
     self->run.began = self->end.requested_at = NAN;
     if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK || (st = take_defaults(self, config->problem)) != P2P_OK ||
@@ -163,8 +157,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
         (st = p2pi_fingerprint_take(&settings, &self->node, self->loaded->problem, &self->loaded->marks, 0)) !=
             P2P_OK)
         return st;
-    st = make_components(self, config, &settings);
-    return st == P2P_OK && self->mode->assemble != NULL ? self->mode->assemble(self) : st;
+    return make_components(self, config, &settings);
 }
 
 p2p_status
@@ -204,7 +197,6 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_optimality_clear(self->optimality);
     p2pi_model_sync_clear(self->model_sync);
     p2pi_means_free(self->means);
-    p2pi_sums_free(self->sums);
     p2pi_estimator_destroy(&self->estimate.running);
     p2pi_tables_free(self->tables);
     p2pi_role_destroy(&self->given.role);
@@ -272,10 +264,4 @@ const p2p_data *
 p2pi_machine_data(const p2pi_machine *self)
 {
     return self->loaded->data;
-}
-
-const p2p_study *
-p2pi_machine_study(const p2pi_machine *self)
-{
-    return self->loaded->study;
 }

@@ -36,7 +36,8 @@ p2pi_changes_edge_up(p2pi_machine *self, size_t i)
 static void
 drop(p2pi_machine *self, size_t i, int notify, const char *why)
 {
-    if (!self->mode->drop(self, i, notify, why))
+    p2pi_inbox_forget(self->inbox, i, 0);
+    if (!p2pi_members_drop(self->members, i, notify, why))
         return;
     p2pi_engine_drop(self->engine, i);
     p2pi_link_state_spread(self->link_state, i, 0);

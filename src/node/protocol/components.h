@@ -1,20 +1,17 @@
 /*
  * The components of a node (node/core/node_state.h). Only the files of this folder connect them. Each of these files
- * calls only files further down in this list, and the operations of the mode (mode.h):
+ * calls only files further down in this list:
  *
  *     assembly.c          makes and destroys the components
  *     arrivals.c          checks each received packet by the rules of its kind
  *     message_kinds.c     has these rules, and passes each message to its component
  *     ticks.c             retries and timeouts
  *     waits.c             measures the waits, and logs long ones
- *     synchronous_mode.c  the operations for common rounds
- *     masked_mode.c       the operations for rounds of masked sums
+ *     round_ticks.c       heartbeats and timeouts during the rounds
  *     starting.c          from the handshakes to the first round
- *     masked_start.c      the same for a masked run
  *     start_model.c       the model at which the node starts
  *     engine_setup.c      makes the engine
  *     rounds.c            does the tasks of the engine
- *     summaries.c         sums over all sites for statistics
  *     sitting_out.c       one end of a broken edge pauses, if the method needs that edge
  *     returning.c         restores edges, and makes the models equal again
  *     changes.c           drops edges, and updates the weight of the nodes in reach
@@ -33,7 +30,6 @@
 #include "node/agreement/optimality.h"
 #include "node/agreement/roster.h"
 #include "node/agreement/start_values.h"
-#include "node/agreement/sums.h"
 #include "node/agreement/termination.h"
 #include "node/agreement/tree_reduce.h"
 #include "node/byzantine/model_sync.h"
@@ -51,7 +47,6 @@
 #include "node/membership/redial.h"
 #include "node/membership/round_skip.h"
 #include "node/protocol/machine.h"
-#include "node/protocol/mode.h"
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
 #include "node/state/patience.h"
@@ -79,7 +74,7 @@ typedef struct {
     uint32_t round;
 } p2pi_wait;
 
-enum { P2PI_WAITS = 6 };
+enum { P2PI_WAITS = 5 };
 
 /** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
@@ -88,7 +83,6 @@ enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
 struct p2pi_machine {
     p2pi_node_state node;
     p2pi_machine_setup setup;
-    const p2pi_mode *mode;
     p2pi_tables *tables;
     const p2pi_loaded *loaded; /* of the tables */
     p2pi_outbox *outbox;
@@ -117,7 +111,6 @@ struct p2pi_machine {
     p2pi_model_transfer *model_transfer;
     p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
     p2pi_means *means;           /* NULL until the first mean */
-    p2pi_sums *sums;             /* NULL unless the run is masked */
     p2pi_engine *engine;         /* NULL until the swarm has agreed on the constants */
 
     struct { /* assembly.c */
@@ -168,23 +161,8 @@ struct p2pi_machine {
         double rests_until; /* the next hop is not closed before this time */
         p2p_view point;     /* of the gradient that the driver computes; no data: none */
         uint32_t draw;
-        p2p_vec share;  /* of the engine, while its sum is open */
         int needs_root; /* the node is a worker, and has once lost its root */
     } run;
-    struct {                    /* summaries.c, masked_start.c */
-        size_t pooling, models; /* summaries that are done */
-        int are_skipped;
-    } summaries;
-    struct {                 /* masked_mode.c */
-        uint32_t round;      /* after which the last votes were added */
-        p2p_end end;         /* their decision */
-        double serves_until; /* after the last sum */
-    } votes;
-    struct {           /* masked_mode.c: the failure of another site, which ends the run */
-        p2pi_bye *bye; /* NULL: there is none */
-        uint32_t sender;
-        double at;
-    } failed;
     p2pi_work_clock work;   /* rounds.c */
     p2pi_absences checked;  /* rounds.c: the absences during the last optimality check */
     p2pi_absences complete; /* rounds.c: the absences when all nodes were last in reach */
@@ -204,7 +182,7 @@ struct p2pi_machine {
         int leaves;
         p2pi_finality finality;   /* if it leaves */
         int serves;               /* the node is the centre of a star, and stays only for its neighbours */
-        p2p_end reason;           /* the node has reported it, and may still serve its neighbours */
+        p2p_end reason;           /* P2P_END_NONE until the node ends */
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         p2p_status status;
         char *message;
@@ -219,6 +197,14 @@ static inline int
 p2pi_has_own_loop(const p2pi_machine *self)
 {
     return self->setup.gradient.data != NULL;
+}
+
+/** Returns true if the round waits for a neighbour. */
+static inline bool
+p2pi_round_waits(const p2pi_machine *self)
+{
+    return self->run.activity == P2PI_RESTORING ||
+           (self->run.activity == P2PI_LISTENING && p2pi_inbox_waits(self->inbox, P2PI_NOBODY));
 }
 
 /**

@@ -28,34 +28,29 @@ p2pi_machine_look(const p2pi_machine *self)
     };
 }
 
-/* A node that has failed, or that has ended before its rounds or the end of its study, may return. */
+/* A node that has failed, or that has ended before its rounds, may return. */
 static p2pi_finality
 finality_of(const p2pi_machine *self)
 {
-    if ((self->node.phase != P2PI_RUNNING && self->loaded->study == NULL) || self->end.status != P2P_OK)
+    if (self->node.phase != P2PI_RUNNING || self->end.status != P2P_OK)
         return P2PI_NOT_FINAL;
     return self->end.reason != P2P_END_LEFT || p2pi_ending_has_served(self) ? P2PI_FINAL : self->end.finality;
+}
+
+static bool
+lacks_record(const p2pi_machine *self)
+{
+    return p2pi_outbox_record_error(self->outbox) != 0;
 }
 
 static const char *
 reason_to_send(const p2pi_machine *self)
 {
-    const p2p_status status = self->end.status;
-    const int is_refusal = status == self->loaded->refusal.status && !self->loaded->refusal.is_private;
+    const p2pi_cause cause = lacks_record(self) ? P2PI_CAUSE_FILE : self->loaded->cause;
 
-    if (status != P2P_OK && self->loaded->cause != P2PI_NO_CAUSE)
-        return p2pi_cause_text(self->loaded->cause);
-    if (status != P2P_OK && self->failed.bye != NULL) /* this bye may overtake the first one */
-        return self->failed.bye->reason;
-    if (self->mode->hides_errors && status != P2P_OK && status != P2P_ETIMEDOUT && !is_refusal)
-        return p2pi_cause_text(p2pi_cause_of(status));
+    if (self->end.status != P2P_OK && cause != P2PI_NO_CAUSE)
+        return p2pi_cause_text(cause);
     return p2pi_machine_look(self).message;
-}
-
-static int
-lacks_record(const p2pi_machine *self)
-{
-    return self->loaded->cause == P2PI_CAUSE_FILE;
 }
 
 /* Before the rounds, a bye would end the other nodes. After a withdrawal, they wait for a restart instead. */
@@ -104,8 +99,8 @@ send_bye(p2pi_machine *self)
 }
 
 /* The error always names a node, so that it does not look like a failure of this one. */
-p2p_status
-p2pi_ending_failure_of(const p2pi_bye *bye, uint32_t sender)
+static p2p_status
+failure_of(const p2pi_bye *bye, uint32_t sender)
 {
     if (strncmp(bye->reason, "node ", 5) == 0)
         return p2p_fail((p2p_status)bye->status, "%s", bye->reason);
@@ -121,7 +116,6 @@ close_down(p2pi_machine *self)
     p2pi_model_sync_clear(self->model_sync);
     p2pi_model_transfer_clear(self->model_transfer);
     p2pi_optimality_clear(self->optimality);
-    p2pi_sums_clear(self->sums);
     if (finality_of(self) != P2PI_NOT_FINAL)
         p2pi_readmission_finish(self->readmission);
     self->node.phase = P2PI_ENDED;
@@ -141,14 +135,17 @@ check_fit(p2pi_machine *self)
     p2pi_tables_check_fit(self->tables, p2pi_recording_point(self), &verdict);
 }
 
-void
-p2pi_ending_report(p2pi_machine *self, p2p_end reason)
+static void
+report_end(p2pi_machine *self, p2p_end reason)
 {
     if (self->end.reason != P2P_END_NONE)
         return;
     self->end.reason = reason;
     if (reason == P2P_END_STOPPED && self->end.finisher != NULL)
-        p2pi_node_log(&self->node, 1, P2PI_FINISHED_WITHOUT, *self->end.finisher);
+        p2pi_node_log(
+            &self->node, 1,
+            "node %u has finished the run without this node: ask it for the model, or start all nodes again",
+            *self->end.finisher);
     p2pi_verdict_finish(self);
     check_fit(self);
     p2pi_link_state_finish(self->link_state);
@@ -162,7 +159,7 @@ p2pi_ending_finish(p2pi_machine *self, p2p_end reason)
 {
     if (self->node.phase == P2PI_ENDED)
         return;
-    p2pi_ending_report(self, reason);
+    report_end(self, reason);
     send_bye(self);
     close_down(self);
 }
@@ -275,7 +272,7 @@ p2pi_ending_requested(const p2pi_machine *self)
 static int
 is_held_up(const p2pi_machine *self, double seconds)
 {
-    return self->mode->waits(self) && self->node.now - self->run.waits_since > seconds;
+    return p2pi_round_waits(self) && self->node.now - self->run.waits_since > seconds;
 }
 
 /*
@@ -310,7 +307,10 @@ p2pi_ending_review(p2pi_machine *self)
             return;
     }
     if (lacks_record(self))
-        p2pi_ending_ok(self, p2pi_tables_sent_log_error(self->tables));
+        p2pi_ending_ok(
+            self, p2p_fail(P2P_EIO,
+                           "node %u: its sent log cannot be written: %s; free some space, and start the node again",
+                           self->node.rank, strerror(p2pi_outbox_record_error(self->outbox))));
     if (requested == P2P_END_NONE)
         return;
     if (p2pi_members_paused(self->members) || leaves_at_once(self) ||
@@ -421,7 +421,7 @@ p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message)
     if (self->node.phase < P2PI_RUNNING && bye.status == P2P_OK)
         p2pi_ending_finish(self, P2P_END_STOPPED);
     else if (self->node.phase < P2PI_RUNNING || (bye.status == P2P_EDIVERGED && confirmed))
-        p2pi_ending_ok(self, p2pi_ending_failure_of(&bye, message->header.sender));
+        p2pi_ending_ok(self, failure_of(&bye, message->header.sender));
     else if (bye.status == P2P_OK && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
         follow_end(self, message->header.round);
     /* The neighbour takes part as long as its queued vectors last. */

@@ -5,11 +5,7 @@
 #include "node/protocol/components.h"
 
 #define P2PI_ASK_FOR_MODEL "if other nodes have finished, ask one of them for the model"
-#define P2PI_FINISHED_WITHOUT                                                                                        \
-    "node %u has finished the run without this node: ask it for the model, or start all nodes again"
 
-/** Report the end and the result, once. The node may then still serve its neighbours. */
-void p2pi_ending_report(p2pi_machine *self, p2p_end reason);
 /** Report the end, send the bye, and stop all work. */
 void p2pi_ending_finish(p2pi_machine *self, p2p_end reason);
 /** Returns 1 for P2P_OK. Any other status ends the run, with the message in p2p_last_error(). */
@@ -25,8 +21,6 @@ p2p_end p2pi_ending_due(const p2pi_machine *self);
 p2p_end p2pi_ending_requested(const p2pi_machine *self);
 /** End a node that was asked to end, if it cannot complete its rounds, or one without its record. Call this at each tick. */
 void p2pi_ending_review(p2pi_machine *self);
-/** Returns the status of a bye that reports a failure, with its reason as the error. */
-p2p_status p2pi_ending_failure_of(const p2pi_bye *bye, uint32_t sender);
 /** Process a BYE. */
 p2pi_change p2pi_ending_bye(p2pi_machine *self, p2pi_node_message *message);
 /** Returns 1 while nodes are absent, and return-timeout has not passed. A robust swarm waits only for too few vectors. */

@@ -20,8 +20,6 @@ p2pi_machine_longest(const p2pi_machine *self)
 
     if (self->engine == NULL)
         return SIZE_MAX;
-    if (self->mode->longest > 0)
-        return self->mode->longest;
     t = p2pi_engine_traits_of(self->engine);
     return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared), MAX(model, self->loaded->longest));
 }
@@ -101,7 +99,6 @@ configure(const p2pi_machine *self, const p2pi_description *v, const double *con
         .start = p2pi_start_model_get(self),
         .gradient = self->setup.gradient,
         .timed = self->gauges != NULL,
-        .masked_bits = self->mode->masked_bits * self->loaded->words,
         .paced = v->every > 0,
         .patient = self->node.patient,
         .pool = self->setup.pool,
@@ -138,16 +135,13 @@ typedef struct {
     double constants[P2PI_AGREED_DIGEST]; /* without the factors */
 } engine_trial;
 
-/* Another method must not end the masks. */
 static int
 accepts(void *user, const p2pi_description *v)
 {
     const engine_trial *trial = user;
     p2pi_engine *engine = NULL;
-    p2p_status st = P2P_ENOTSUP;
+    const p2p_status st = make_engine(trial->machine, v, trial->constants, &engine);
 
-    if (!trial->machine->node.masked || (p2pi_method_row(&v->method)->traits & P2P_METHOD_SUMS))
-        st = make_engine(trial->machine, v, trial->constants, &engine);
     p2pi_engine_destroy(&engine);
     return st == P2P_OK;
 }

@@ -43,7 +43,7 @@ estimable(const p2pi_machine *self, double smoothness, double convexity)
     const int has_mu = method->entry.options != NULL && p2pi_option_find(method->entry.options, p2pi_span_of("mu"));
 
     if ((p2p_problem_flags(self->loaded->problem) & (P2P_PROBLEM_ZERO | P2P_PROBLEM_NETWORK | P2P_PROBLEM_UPDATES)) ||
-        (method->traits & (P2P_METHOD_SUMS | P2P_METHOD_LOCAL)))
+        (method->traits & P2P_METHOD_LOCAL))
         return 0;
     return (smoothness > 0 ? 0u : SMOOTHNESS) | (convexity > 0 || !has_mu ? 0u : CONVEXITY);
 }
@@ -134,20 +134,20 @@ p2pi_estimating_ask(p2pi_machine *self)
 }
 
 /* The points have overwritten x_0 of the own loop, and the last one has restored it. */
-void
+bool
 p2pi_estimating_gradient(p2pi_machine *self, size_t layer)
 {
     uint32_t draw;
 
     if (self->node.phase != P2PI_OPENING || self->estimate.awaited == 0 ||
         (layer != P2P_ALL_LAYERS && --self->estimate.awaited > 0))
-        return;
+        return false;
     self->estimate.awaited = 0;
     if (!p2pi_ending_ok(self, p2pi_estimator_use(self->estimate.running, p2p_view_of(self->setup.gradient))) ||
         p2pi_estimator_point(self->estimate.running, &draw).data != NULL)
-        return;
+        return false;
     conclude(self);
-    self->mode->advance_start(self, 0);
+    return true;
 }
 
 /* ---- the agreement */

@@ -19,8 +19,8 @@ int p2pi_estimating_advance(p2pi_machine *self);
 int p2pi_estimating_is_ready(const p2pi_machine *self);
 /** Set run.point and run.draw. */
 void p2pi_estimating_ask(p2pi_machine *self);
-/** The program has computed one layer of the gradient, or P2P_ALL_LAYERS. */
-void p2pi_estimating_gradient(p2pi_machine *self, size_t layer);
+/** The program has computed one layer of the gradient, or P2P_ALL_LAYERS. Returns true if this completes the estimate. */
+bool p2pi_estimating_gradient(p2pi_machine *self, size_t layer);
 
 /** Replace the missing constants by their estimates. Returns the value of this node for P2PI_AGREED_UNKNOWN. */
 double p2pi_estimating_fill(const p2pi_machine *self, double *smoothness, double *convexity);

@@ -147,7 +147,5 @@ int p2pi_machine_checks(const p2pi_machine *self);
 int p2pi_machine_tests_gradient(const p2pi_machine *self);
 /** As p2p_node_data. */
 const p2p_data *p2pi_machine_data(const p2pi_machine *self);
-/** As p2p_node_study. */
-const struct p2p_study *p2pi_machine_study(const p2pi_machine *self);
 
 #endif

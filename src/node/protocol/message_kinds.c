@@ -3,7 +3,6 @@
 #include "base/fail.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
-#include "node/protocol/masked_mode.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
 #include "node/protocol/rounds.h"
@@ -18,9 +17,9 @@ after_greeting(p2pi_machine *self, size_t i)
     const int was_running = self->node.phase == P2PI_RUNNING;
 
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
-    self->mode->advance_start(self, 0);
+    p2pi_starting_advance(self, 0);
     if (was_running && p2pi_handshake_is_done(self->handshake, i))
-        self->mode->restore(self, i);
+        p2pi_members_invite(self->members, i);
 }
 
 static void
@@ -85,17 +84,6 @@ take_welcome(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
-/* A site does not join a masked run. It repeats the sums. */
-static p2pi_change
-take_masked_welcome(p2pi_machine *self, p2pi_node_message *message)
-{
-    const p2pi_change change = p2pi_handshake_welcome(self->handshake, message, &(p2pi_welcome){ 0 });
-
-    if (change == P2PI_ACCEPTED)
-        after_greeting(self, message->from);
-    return change;
-}
-
 static p2pi_change
 take_refusal(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -132,7 +120,7 @@ take_columns(p2pi_machine *self, p2pi_node_message *message)
     if (change == P2PI_EXPELLED && self->node.phase < P2PI_RUNNING && p2pi_doubted(&self->node) == 0)
         return refuse_start(self, message);
     if (change < P2PI_INVALID)
-        self->mode->advance_start(self, 0);
+        p2pi_starting_advance(self, 0);
     p2pi_changes_weights(self); /* the message may have the rows of a late site */
     return change;
 }
@@ -145,7 +133,7 @@ take_roster(p2pi_machine *self, p2pi_node_message *message)
     if (change == P2PI_EXPELLED)
         return refuse_start(self, message);
     if (change == P2PI_ACCEPTED)
-        self->mode->advance_start(self, 0);
+        p2pi_starting_advance(self, 0);
     return change;
 }
 
@@ -155,7 +143,7 @@ take_numbers(p2pi_machine *self, p2pi_node_message *message)
     const p2pi_change change = p2pi_start_values_take(self->start_values, message);
 
     if (change != P2PI_INVALID)
-        self->mode->advance_start(self, change == P2PI_ACCEPTED);
+        p2pi_starting_advance(self, change == P2PI_ACCEPTED);
     return change;
 }
 
@@ -174,7 +162,7 @@ take_model(p2pi_machine *self, p2pi_node_message *message)
     const p2pi_change change = p2pi_model_transfer_take(self->model_transfer, message);
 
     if (change != P2PI_INVALID && message->header.payload > 0)
-        self->mode->advance_start(self, 0);
+        p2pi_starting_advance(self, 0);
     return change;
 }
 
@@ -202,21 +190,6 @@ static p2pi_change
 take_check(p2pi_machine *self, p2pi_node_message *message)
 {
     return self->optimality != NULL ? p2pi_optimality_take(self->optimality, message) : P2PI_NO_CHANGE;
-}
-
-/* A masked run has no offers. A sum shows that its sender is back. */
-static p2pi_change
-take_sum(p2pi_machine *self, p2pi_node_message *message)
-{
-    const p2pi_phase phase = self->node.phase;
-
-    if (p2pi_sums_take(self->sums, message) == P2PI_INVALID)
-        return P2PI_INVALID;
-    if (phase < P2PI_RUNNING)
-        self->mode->advance_start(self, 0);
-    else if (phase == P2PI_RUNNING)
-        self->mode->restore(self, message->from);
-    return P2PI_NO_CHANGE;
 }
 
 /* Means are unneeded unless they accompany a vector. */
@@ -361,44 +334,33 @@ enum {
     WITHDRAWING = 1 << P2PI_WITHDRAWING /* the node takes only notices */
 };
 
-/* Sender, rate limit, phases, and the handlers of the synchronous and the masked mode. */
+/* Sender, rate limit, phases, and handler. */
 const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
-    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_hello, take_hello } },
-    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, { take_welcome, take_masked_welcome } },
-    [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, { take_refusal, take_refusal } },
-    [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, { take_roster } },
-    [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_columns } },
-    [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers } },
-    [P2PI_AGREED] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING, { take_numbers } },
-    [P2PI_PROPOSE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_numbers } },
-    [P2PI_MODEL_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { serve_model } },
-    [P2PI_MODEL] = { P2PI_FROM_SESSION, P2PI_LIMITED, STARTING, { take_model } },
+    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, take_hello },
+    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS, take_welcome },
+    [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, take_refusal },
+    [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, take_roster },
+    [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_columns },
+    [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_numbers },
+    [P2PI_AGREED] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING, take_numbers },
+    [P2PI_PROPOSE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_numbers },
+    [P2PI_MODEL_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, serve_model },
+    [P2PI_MODEL] = { P2PI_FROM_SESSION, P2PI_LIMITED, STARTING, take_model },
 
-    [P2PI_DATA] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, OPENED, { take_vector } },
-    [P2PI_MODEL_SYNC] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, { take_sync } },
-    [P2PI_CHECK] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { take_check } },
-    [P2PI_SUM] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, { ignore, take_sum } },
-    [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, { take_mean } },
+    [P2PI_DATA] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, OPENED, take_vector },
+    [P2PI_MODEL_SYNC] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, take_sync },
+    [P2PI_CHECK] = { P2PI_FROM_SESSION, P2PI_LIMITED_IF_ROBUST, ALWAYS, take_check },
+    [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, take_mean },
 
-    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_heartbeat, ignore } },
-    [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_edge_message } },
-    [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, { take_edge_message } },
-    [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING | RUNNING, { take_state } },
-    [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_skip } },
-    [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { take_link_state } },
-    [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING, { take_notice, take_notice } },
-    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS, { p2pi_ending_bye, p2pi_masked_mode_bye } },
+    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_heartbeat },
+    [P2PI_DROPPED] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_edge_message },
+    [P2PI_OFFER] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, take_edge_message },
+    [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING | RUNNING, take_state },
+    [P2PI_SKIP] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_skip },
+    [P2PI_LINK_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_link_state },
+    [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING, take_notice },
+    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS, p2pi_ending_bye },
 
-    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, { take_enquiry, take_enquiry } },
-    [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, { ignore, ignore } },
+    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS, take_enquiry },
+    [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, ignore },
 };
-
-uint64_t
-p2pi_kinds_without_handler(const p2pi_mode *mode)
-{
-    uint64_t kinds = 0;
-
-    for (unsigned kind = P2PI_HELLO; kind < P2PI_KIND_END; kind++)
-        kinds |= (uint64_t)(p2pi_message_kinds[kind].take[mode->handler] == NULL) << kind;
-    return kinds;
-}

@@ -19,16 +19,9 @@ typedef struct {
     p2pi_sender_rule sender;
     p2pi_rate_limit limit;
     unsigned phases; /* bit k is set if the message has a use in p2pi_phase k. Otherwise it is unneeded */
-    /**
-     * In the synchronous and the masked mode. A masked run neither sends nor accepts a kind without the
-     * second handler. Give it only to a kind whose fields are masked, or do not depend on rows (doc/SECURITY.md).
-     */
-    p2pi_handler *take[P2PI_HANDLERS];
+    p2pi_handler *take;
 } p2pi_kind_rules;
 
 extern const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END];
-
-/** A bit for each kind that has no handler in this mode. */
-uint64_t p2pi_kinds_without_handler(const p2pi_mode *mode);
 
 #endif

@@ -28,8 +28,6 @@ why_no_checks(const p2pi_machine *self)
     const char *prox = p2pi_engine_options(self->engine)->prox.s;
     p2pi_prox parsed;
 
-    if (self->mode->why_no_bound != NULL)
-        return self->mode->why_no_bound;
     if (self->node.values->aggregator.traits & P2P_SPEC_ROBUST)
         return "the aggregator expects Byzantine nodes, which could falsify the mean gradient";
     if (self->given.filter.size > 0 && self->given.role == NULL)
@@ -91,8 +89,6 @@ p2pi_verdict_prepare(p2pi_machine *self)
     if (self->optimality != NULL)
         return P2P_OK;
     self->rule.is_exact = is_exact(self);
-    if (self->node.masked)
-        set_limit(self, P2PI_MASKED_ROUNDS);
     if (concludes || !has_tolerance(self))
         return P2P_OK;
     if (why != NULL) {

@@ -8,8 +8,6 @@ static const double mean_pause = 0.005;
 static p2p_status
 need_means(p2pi_machine *self)
 {
-    if (p2pi_is_silenced(&self->node, P2PI_MEAN))
-        return p2p_fail(P2P_ENOTSUP, "node %u: a masked run does not send the numbers of a mean", self->node.rank);
     if (self->means == NULL)
         self->means = p2pi_means_new(&self->node, self->outbox);
     return self->means != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);

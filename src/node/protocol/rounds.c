@@ -5,10 +5,12 @@
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/estimating.h"
+#include "node/protocol/holding.h"
 #include "node/protocol/node_verdict.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
 #include "node/protocol/returning.h"
+#include "node/protocol/sitting_out.h"
 #include "swarm/granularity.h"
 
 #include <math.h>
@@ -52,8 +54,8 @@ stopwatch(const p2pi_machine *self)
     return self->gauges != NULL ? p2pi_clock() - p2pi_engine_counts(self->engine).computing : 0;
 }
 
-void
-p2pi_rounds_provide_buffers(p2pi_machine *self)
+static void
+provide_buffers(p2pi_machine *self)
 {
     if (self->node.phase == P2PI_RUNNING)
         p2pi_engine_place(self->engine, p2pi_outbox_buffer, self->outbox);
@@ -130,7 +132,10 @@ p2pi_rounds_start(p2pi_machine *self, int joining)
     p2pi_verdict_start(self);
     open_edges(self, joining);
     p2pi_changes_weights(self);
-    self->mode->start(self, joining);
+    provide_buffers(self);
+    for (size_t i = 0; joining && i < node->near.degree; i++)
+        if (p2pi_handshake_is_done(self->handshake, i))
+            p2pi_members_invite(self->members, i);
     p2pi_health_record_round(self->health_record);
 }
 
@@ -238,27 +243,6 @@ listen_to_all(p2pi_machine *self, const p2pi_task *task)
         p2pi_rounds_review_patience(self);
 }
 
-static p2p_status
-begin_sum(p2pi_machine *self, p2p_vec share)
-{
-    self->run.activity = P2PI_LISTENING;
-    self->run.waits_since = self->node.now;
-    self->run.share = share;
-    return p2pi_sums_begin(self->sums, "sums of the method", share.data, share.dim, self->loaded->words);
-}
-
-static p2p_status
-finish_sum(p2pi_machine *self)
-{
-    const double *sums;
-    const p2p_status st = p2pi_sums_finish(self->sums, &sums);
-
-    if (st == P2P_OK)
-        memcpy(self->run.share.data, sums, self->run.share.dim * sizeof *sums);
-    self->run.share.data = NULL;
-    return st;
-}
-
 /* With long vectors, this costs a third of a round. It gets at most 1 % of the time, if it takes more than 10 ms. */
 static void
 measure_consensus(p2pi_machine *self)
@@ -279,8 +263,6 @@ close_in_engine(p2pi_machine *self)
     double begun;
     p2p_status st;
 
-    if (self->run.share.data != NULL && (st = finish_sum(self)) != P2P_OK)
-        return st;
     if (self->run.hops == 0)
         p2pi_model_sync_apply(self->model_sync);
     if (self->gauges != NULL && self->gauges->ticked)
@@ -312,7 +294,7 @@ static void
 abandon_round(p2pi_machine *self)
 {
     p2pi_inbox_close(self->inbox);
-    p2pi_rounds_provide_buffers(self);
+    provide_buffers(self);
     self->run.activity = P2PI_BETWEEN;
 }
 
@@ -338,7 +320,7 @@ close_hop(p2pi_machine *self)
         if (p2pi_takes_part(&self->node, i) && p2pi_engine_refused(self->engine, i))
             p2pi_changes_apply(self, i, p2pi_because(P2PI_INVALID, "%s", why));
     log_warning(self, 1);
-    p2pi_rounds_provide_buffers(self);
+    provide_buffers(self);
 }
 
 /* ---- rounds */
@@ -375,7 +357,8 @@ close_round(p2pi_machine *self)
                               p2pi_engine_conclusion(self->engine).bound);
     log_warning(self, 1);
     reports = p2pi_health_record_round(self->health_record);
-    self->mode->complete(self);
+    p2pi_failure_detector_round(self->failure_detector);
+    p2pi_ending_vote(self);
     if (reports && p2pi_ending_due(self) == P2P_END_NONE)
         p2pi_recording_report(self);
     if (p2pi_link_state_review(self->link_state))
@@ -390,8 +373,6 @@ do_task(p2pi_machine *self, const p2pi_task *task)
 {
     if (task->kind == P2PI_TASK_SEND)
         return send_vector(self, task);
-    if (task->kind == P2PI_TASK_SUM)
-        return begin_sum(self, task->share);
     if (task->kind == P2PI_TASK_LISTEN)
         listen_to_all(self, task);
     else if (task->kind == P2PI_TASK_NONE)
@@ -455,11 +436,42 @@ leave_out_round(p2pi_machine *self)
     close_round(self);
 }
 
+/* This is called again when the states of rejoining neighbours have arrived. */
+static int
+prepare_round(p2pi_machine *self)
+{
+    p2p_end end;
+
+    self->run.activity = P2PI_BETWEEN;
+    if (!p2pi_ending_ok(self, p2pi_ending_catch_up(self)))
+        return 0;
+    end = p2pi_ending_due(self);
+    if (end != P2P_END_NONE || self->end.leaves) {
+        p2pi_ending_finish(self, end != P2P_END_NONE ? end : p2pi_ending_requested(self));
+        return 0;
+    }
+    p2pi_sitting_out_round(self);
+    p2pi_returning_round(self);
+    if (p2pi_returning_waits(self)) {
+        self->run.activity = P2PI_RESTORING;
+        return 0;
+    }
+    if (p2pi_ending_has_served(self)) {
+        p2pi_ending_finish(self, P2P_END_LEFT);
+        return 0;
+    }
+    p2pi_outbox_vote(self->outbox, self->termination.end_count, self->termination.stop);
+    if (p2pi_changes_alone(self))
+        return 0;
+    p2pi_holding_round(self);
+    return 1;
+}
+
 /* Returns 1 if the engine can begin a round. A late node first catches up with its neighbours. */
 static int
 reach_round(p2pi_machine *self)
 {
-    while (self->node.phase == P2PI_RUNNING && self->mode->prepare(self)) {
+    while (self->node.phase == P2PI_RUNNING && prepare_round(self)) {
         self->run.hops = 0;
         if (p2pi_patience_lag(self->patience) == 0)
             return 1;
@@ -487,13 +499,6 @@ begin_round(p2pi_machine *self)
 }
 
 int
-p2pi_rounds_waits(const p2pi_machine *self)
-{
-    return self->run.activity == P2PI_RESTORING ||
-           (self->run.activity == P2PI_LISTENING && p2pi_inbox_waits(self->inbox, P2PI_NOBODY));
-}
-
-int
 p2pi_machine_ready(const p2pi_machine *self)
 {
     if (self->node.phase != P2PI_RUNNING)
@@ -502,14 +507,14 @@ p2pi_machine_ready(const p2pi_machine *self)
         return 0;
     switch (self->run.activity) {
     case P2PI_LISTENING:
-        return !p2pi_inbox_waits(self->inbox, P2PI_NOBODY) && !p2pi_sums_waits(self->sums) &&
+        return !p2pi_inbox_waits(self->inbox, P2PI_NOBODY) &&
                (self->run.rests_until == 0 || self->node.now >= self->run.rests_until);
     case P2PI_COMPUTING:
         return p2pi_engine_ready(self->engine);
     case P2PI_RESTORING:
         return !p2pi_returning_waits(self);
     default:
-        return self->mode->ready(self);
+        return !p2pi_members_paused(self->members);
     }
 }
 
@@ -561,15 +566,4 @@ p2pi_machine_local_step(p2pi_machine *self, double size, double now, int *due)
     *due = p2pi_work_clock_report(&self->work, size, every, now) || is_in_a_hurry(self) ||
            self->node.phase != P2PI_RUNNING;
     return P2P_OK;
-}
-
-void
-p2pi_machine_gradient(p2pi_machine *self, size_t layer)
-{
-    self->run.point.data = NULL;
-    p2pi_estimating_gradient(self, layer);
-    if (p2pi_machine_checks(self))
-        p2pi_verdict_gradient(self, layer);
-    else if (self->node.phase == P2PI_RUNNING)
-        p2pi_engine_gradient(self->engine, layer);
 }

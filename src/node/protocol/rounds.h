@@ -8,11 +8,7 @@
 void p2pi_rounds_start(p2pi_machine *self, int joining);
 /** Pass the queued vectors of a neighbour to the engine, if the current hop needs them. */
 p2pi_change p2pi_rounds_deliver(p2pi_machine *self, size_t i);
-/** Let the engine encode the long messages of the next hop directly into packets. */
-void p2pi_rounds_provide_buffers(p2pi_machine *self);
 /** With patience: give up the missing neighbours, if the hop has waited long enough. Pass all packets before. */
 void p2pi_rounds_review_patience(p2pi_machine *self);
-/** Returns 1 if the round waits for the state or the vectors of a neighbour. */
-int p2pi_rounds_waits(const p2pi_machine *self);
 
 #endif

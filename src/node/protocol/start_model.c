@@ -1,7 +1,6 @@
 #include "node/protocol/start_model.h"
 
 #include "base/fail.h"
-#include "collective/fixed_point.h"
 #include "model/model_point.h"
 #include "node/agreement/tree_reduce.h"
 #include "node/protocol/ending.h"
@@ -74,48 +73,6 @@ p2pi_start_model_add_digest(p2pi_machine *self, p2pi_numbers *own)
     digests[1] = robust ? 0 : -digests[0];
     return P2P_OK;
 }
-
-/* ---- a masked run sends only sums. It begins at the mean of the trained models, which its last entry counts */
-
-static size_t
-count_models(void *owner)
-{
-    return ((p2pi_machine *)owner)->node.dim + 1;
-}
-
-static p2p_status
-fill_model(void *owner, double *share)
-{
-    p2pi_machine *self = owner;
-    const p2p_status st = self->node.start != NULL ? p2pi_start_model_store(self) : P2P_OK;
-
-    if (st != P2P_OK || self->node.start == NULL)
-        return st;
-    p2p_vec_convert((p2p_vec){ share, self->node.dim, P2P_F64 }, p2pi_model_transfer_start(self->model_transfer, 1));
-    share[self->node.dim] = 1;
-    return P2P_OK;
-}
-
-static p2p_status
-use_models(void *owner, const double *sums)
-{
-    p2pi_machine *self = owner;
-    const size_t dim = self->node.dim;
-    p2p_vec x;
-
-    if (sums[dim] < 1)
-        return P2P_OK;
-    if ((x = p2pi_model_transfer_own(self->model_transfer)).data == NULL)
-        return p2pi_fail_memory("node", dim * p2p_dtype_size(x.type));
-    for (size_t k = 0; k < dim; k++)
-        p2p_vec_set(x, k, sums[k] / sums[dim]);
-    return P2P_OK;
-}
-
-const p2pi_summary p2pi_start_model_summaries[] = {
-    { "model to start from", count_models, fill_model, use_models, 1, P2PI_WORDS_EXACT },
-    { 0 },
-};
 
 /* ---- the transfer */
 

@@ -22,7 +22,4 @@ void p2pi_start_model_serve(p2pi_machine *self);
 /** Reply to the MODEL_REQUEST of a neighbour: send the model if it is known, or defer it to the end of the round. */
 void p2pi_start_model_reply(p2pi_machine *self, size_t i);
 
-/** This list sets x_0 of a masked run. Its owner is the machine. */
-extern const p2pi_summary p2pi_start_model_summaries[];
-
 #endif

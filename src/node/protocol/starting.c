@@ -140,6 +140,21 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining)
     return P2P_OK;
 }
 
+/*
+ * The models of roots differ until all their edges are restored. Each end offers a round after the later one of the two
+ * nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same round.
+ * With other methods it begins in the round of its model, so that the next node that joins sees the age of this model.
+ */
+static uint32_t
+first_round(const p2pi_machine *self, uint32_t model)
+{
+    const uint32_t last = (uint32_t)self->node.values->rounds - 1;
+
+    if (!p2pi_has_own_loop(self) || model < self->node.round || model >= last)
+        return self->node.round;
+    return model + (p2pi_engine_traits_of(self->engine)->repeats != 0);
+}
+
 static p2p_status
 begin(p2pi_machine *self, int joining)
 {
@@ -161,7 +176,7 @@ begin(p2pi_machine *self, int joining)
     if (joining && round == 0)
         p2pi_engine_join(self->engine);
     if (joining) {
-        self->node.round = self->mode->first_round(self, p2pi_model_transfer_round(self->model_transfer));
+        self->node.round = first_round(self, p2pi_model_transfer_round(self->model_transfer));
         p2pi_termination_start(&self->termination);
         p2pi_optimality_reset(self->optimality);
     }
@@ -282,7 +297,7 @@ join(p2pi_machine *self)
     return st == P2P_OK ? begin(self, 1) : st;
 }
 
-/* The summaries before the rounds can change the problem, and its constants may need an estimate. */
+/* The pooling of the columns makes the problem, and its constants may need an estimate. */
 static int
 has_final_problem(p2pi_machine *self)
 {
@@ -317,7 +332,7 @@ leave_opening(p2pi_machine *self)
     return has_final_problem(self) && p2pi_handshake_complete(self->handshake) ? open_agreement(self) : P2P_OK;
 }
 
-/* Neighbours reconnect at different times. A program waits a second for all of them (first_round in synchronous_mode.c). */
+/* Neighbours reconnect at different times. A program waits a second for all of them (first_round). */
 static int
 awaits_handshakes(const p2pi_machine *self)
 {
@@ -364,6 +379,19 @@ p2pi_starting_advance(p2pi_machine *self, int report)
         p2pi_ending_ok(self, begin(self, 0));
     if (self->node.phase == P2PI_JOINING && !awaits_handshakes(self) && p2pi_start_model_is_known(self))
         p2pi_ending_ok(self, join(self));
+}
+
+/* A gradient serves the estimate before the rounds, a check, or the round. */
+void
+p2pi_machine_gradient(p2pi_machine *self, size_t layer)
+{
+    self->run.point.data = NULL;
+    if (p2pi_estimating_gradient(self, layer))
+        p2pi_starting_advance(self, 0);
+    if (p2pi_machine_checks(self))
+        p2pi_verdict_gradient(self, layer);
+    else if (self->node.phase == P2PI_RUNNING)
+        p2pi_engine_gradient(self->engine, layer);
 }
 
 /* ---- joining */

@@ -8,7 +8,7 @@
 
 #include "node/protocol/components.h"
 
-/** The operation advance_start (mode.h) of the modes without masks. */
+/** Go as far towards the first round as the messages allow. report: send the numbers of this node (again). */
 void p2pi_starting_advance(p2pi_machine *self, int report);
 /** Part from a neighbour if its last hello, which came from this session, belongs to another run. */
 void p2pi_starting_separate(p2pi_machine *self, size_t i, uint32_t session);

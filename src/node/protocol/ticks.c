@@ -1,11 +1,13 @@
-/* Work that depends on the time: repeated messages and timeouts. The mode does this work during the rounds. */
+/* Work that depends on the time: repeated messages and timeouts. */
 #include "base/fail.h"
 #include "node/membership/fingerprint.h"
 #include "node/protocol/changes.h"
 #include "node/protocol/ending.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
+#include "node/protocol/round_ticks.h"
 #include "node/protocol/rounds.h"
+#include "node/protocol/starting.h"
 #include "node/protocol/waits.h"
 
 #include <math.h>
@@ -45,7 +47,7 @@ p2pi_machine_start(p2pi_machine *self, double now)
         p2pi_node_log(&self->node, 2, "%s: this node cannot compute the honest optimum, so 0 stands in for it",
                       self->given.role->name);
     greet_all(self);
-    self->mode->advance_start(self, 0);
+    p2pi_starting_advance(self, 0);
 }
 
 /* The agreement fails if more than f neighbours fail, and do not restart within connect-timeout. */
@@ -72,27 +74,15 @@ check_agreement(p2pi_machine *self)
     return P2P_OK;
 }
 
-/* A masked run ends without a site that fails at its end. After a restart, that site finds no node. */
-static p2p_status
-with_remedy(const p2pi_machine *self, p2p_status status)
-{
-    if (status == P2P_OK || !self->node.masked)
-        return status;
-    return p2p_fail(status, "%s; " P2PI_ASK_FOR_MODEL, p2p_last_error());
-}
-
 static void
 tick_before_rounds(p2pi_machine *self)
 {
-    const int adds = p2pi_sums_is_open(self->sums) && p2pi_sums_number(self->sums) > 0;
-    const double waits_since = adds ? self->run.waits_since : self->clock.started;
-
     greet_all(self);
     if (self->node.phase == P2PI_OPENING)
-        p2pi_ending_ok(self, with_remedy(self, p2pi_handshake_wait(self->handshake, waits_since)));
+        p2pi_ending_ok(self, p2pi_handshake_wait(self->handshake, self->clock.started));
     else if (self->node.phase == P2PI_AGREEING)
-        p2pi_ending_ok(self, with_remedy(self, check_agreement(self)));
-    self->mode->advance_start(self, 1);
+        p2pi_ending_ok(self, check_agreement(self));
+    p2pi_starting_advance(self, 1);
 }
 
 /* The limits of stalls.h differ by fractions of a timeout, and need more ticks. */
@@ -126,13 +116,10 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     p2pi_failure_detector_tick(self->failure_detector);
     p2pi_redial_tick(self->redial);
     p2pi_changes_release(self);
-    p2pi_sums_send(self->sums, 1);
     if (self->node.phase < P2PI_RUNNING)
         tick_before_rounds(self);
     else
-        self->mode->tick(self);
-    if (self->mode->review != NULL && self->node.phase != P2PI_ENDED)
-        self->mode->review(self);
+        p2pi_round_tick(self);
     p2pi_ending_review(self);
     p2pi_waits_log(self);
     p2pi_recording_health(self);

@@ -5,7 +5,6 @@
 #include "node/protocol/ending.h"
 #include "node/protocol/recording.h"
 #include "node/protocol/requests.h"
-#include "node/protocol/summaries.h"
 
 #include <math.h>
 #include <p2popt/unstable/units.h>
@@ -183,20 +182,6 @@ log_return(const p2pi_machine *self)
                   rest_of(node, node->values->return_timeout, node->graph.changed_at).s);
 }
 
-/* A node that has not ended with its report serves its neighbours (masked_mode.c). */
-static int
-serves(const p2pi_machine *self)
-{
-    return self->node.phase == P2PI_RUNNING && self->end.reason != P2P_END_NONE;
-}
-
-static void
-log_serving(const p2pi_machine *self)
-{
-    p2pi_node_log(&self->node, 2, "this node has its result, and serves sites that may lack it for up to %s",
-                  rest_of(&self->node, self->votes.serves_until, 0).s);
-}
-
 /* ---- the remedy */
 
 /* Seconds until a wait gets the advice, and at least between two such lines. */
@@ -207,8 +192,7 @@ waits_for_others(const p2pi_machine *self)
 {
     if (self->node.phase != P2PI_RUNNING)
         return self->node.phase != P2PI_ENDED;
-    return self->mode->waits(self) || p2pi_summaries_wait(self) || is_delayed(self) || is_alone(self) ||
-           awaits_return(self) || serves(self);
+    return p2pi_round_waits(self) || is_delayed(self) || is_alone(self) || awaits_return(self);
 }
 
 /* The rounds continue while the swarm waits for the return of a node. */
@@ -248,7 +232,7 @@ p2pi_machine_time_waits(p2pi_machine *self, double now)
             missing = i;
             count++;
         }
-    if (count > 0 || (self->run.activity == P2PI_LISTENING && p2pi_sums_waits(self->sums)))
+    if (count > 0)
         p2pi_wait_clock_start(self->wait_clock, count == 1 ? missing : P2PI_NOBODY,
                               p2pi_processor_time(self->setup.processor, now));
 }
@@ -279,7 +263,7 @@ static const struct {
     int per_round; /* 1: each round is another wait */
 } waits[P2PI_WAITS] = {
     { agrees, log_agreement, 0 }, { joins, log_joining, 0 },        { is_delayed, log_round, 1 },
-    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 }, { serves, log_serving, 0 },
+    { is_alone, log_pause, 0 },   { awaits_return, log_return, 0 },
 };
 
 /* Returns 1 if the line is due. */

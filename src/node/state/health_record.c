@@ -213,8 +213,7 @@ add_values(p2pi_health_record *self, p2p_report *report)
     if (*self->validation == NULL ||
         p2p_problem_value(*self->validation, report->x, NULL, 0, &report->validation_value) != P2P_OK)
         report->validation_value = NAN;
-    /* These values are of this site alone, and other members can ask for the health record. */
-    if (self->gauges == NULL || self->node->masked || isnan(report->value))
+    if (self->gauges == NULL || isnan(report->value))
         return;
     self->gauges->node.value = report->value;
     self->gauges->node.value_round = self->node->round;

@@ -339,16 +339,6 @@ p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own
 
 /* ---- the result */
 
-p2p_status
-p2pi_column_statistics_set(p2pi_column_statistics *self, const p2pi_profile *pool, const size_t *rows,
-                           const p2pi_differences *differences)
-{
-    memcpy(self->rows, rows, self->nodes * sizeof *rows);
-    self->differences = *differences;
-    self->accepted = 1;
-    return compose(self, &self->result, RESULT, pool);
-}
-
 void *
 p2pi_column_statistics_memory(p2pi_column_statistics *self, size_t *len)
 {

@@ -42,10 +42,6 @@ p2pi_change p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi
 /** Add the profile of this node to those of its children, if all are there. P2P_EREFUSED names a difference. */
 p2p_status p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own);
 
-/** In a masked run, which sends no COLUMNS: copy the result of its sums, as if it was accepted. P2P_EPROTO, P2P_ENOMEM. */
-p2p_status p2pi_column_statistics_set(p2pi_column_statistics *self, const p2pi_profile *pool, const size_t *rows,
-                                      const p2pi_differences *differences);
-
 /** The result as bytes for a checkpoint, after p2pi_column_statistics_accept. */
 void *p2pi_column_statistics_memory(p2pi_column_statistics *self, size_t *len);
 /**

@@ -33,10 +33,10 @@ use_problem(p2pi_tables *self, p2p_problem *problem)
 static p2p_status
 defer(p2pi_tables *self, p2p_status status)
 {
-    self->loaded.refusal.status = status;
+    self->refusal.status = status;
     self->refused_at = self->node->now;
-    self->refusal = p2pi_arena_text(self->node->arena, p2p_last_error());
-    return self->refusal != NULL ? P2P_OK : P2P_ENOMEM;
+    self->refusal.message = p2pi_arena_text(self->node->arena, p2p_last_error());
+    return self->refusal.message != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
 static p2p_status
@@ -115,7 +115,7 @@ p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config)
                                 p2p_fail(P2P_EINVAL, "shard %s: needs data", node->values->shard.s));
     if (reads && (st = read_data(self, config)) != P2P_OK)
         return p2pi_swarm_blame(node->swarm, "data", st);
-    return self->scan == NULL && self->loaded.refusal.status == P2P_OK ? make_problem(self) : P2P_OK;
+    return self->scan == NULL && self->refusal.status == P2P_OK ? make_problem(self) : P2P_OK;
 }
 
 static void
@@ -190,8 +190,8 @@ log_differences(p2pi_tables *self)
             p2pi_node_log(self->node, 1, "%s", text);
 }
 
-p2p_status
-p2pi_loading_read(p2pi_tables *self)
+static p2p_status
+read_table(p2pi_tables *self)
 {
     const p2pi_node_state *node = self->node;
     const p2pi_profile *pooled = p2pi_column_statistics_result(self->column_statistics);
@@ -224,7 +224,6 @@ p2pi_loading_read(p2pi_tables *self)
         return P2P_ENOMEM;
     log_differences(self);
     if ((st = make_problem(self)) != P2P_OK) {
-        self->loaded.refusal.is_private = 1;
         return self->loaded.problem == NULL ? defer(self, st) : st;
     }
     report_problem(self);
@@ -239,7 +238,7 @@ read_pooled(p2pi_tables *self)
     if (st != P2P_OK)
         return st;
     p2pi_column_statistics_send(self->column_statistics); /* so that all sites read their files at the same time */
-    return p2pi_loading_read(self);
+    return read_table(self);
 }
 
 /* If the sites write their labels differently, the advice of the problem, such as softmax, would be wrong. */
@@ -252,10 +251,10 @@ refuse_problem(const p2pi_tables *self)
     for (size_t i = 0; i < all->count && all->of[i].column == 0; i++)
         if ((all->of[i].kind == P2PI_DIFFERS_CASE || all->of[i].kind == P2PI_DIFFERS_LEVELS) &&
             p2pi_differences_explain(all, i, &self->loaded.data->schema, text))
-            return p2p_fail(self->loaded.refusal.status,
+            return p2p_fail(self->refusal.status,
                             "node %u: the labels do not fit the problem: expected the same spelling at all sites; %s",
                             self->node->rank, text);
-    return p2p_fail(self->loaded.refusal.status, "%s", self->refusal);
+    return p2p_fail(self->refusal.status, "%s", self->refusal.message);
 }
 
 static p2p_status
@@ -268,7 +267,7 @@ end_if_due(const p2pi_tables *self, int is_greeted)
         return node->now - self->refused_at < fmin(flooding, longest) ? P2P_OK : refuse_problem(self);
     if (!is_greeted && node->now - self->started < fmin(farewell, longest))
         return P2P_OK;
-    return p2p_fail(self->loaded.refusal.status, "node %u: %s", node->rank, self->refusal);
+    return p2p_fail(self->refusal.status, "node %u: %s", node->rank, self->refusal.message);
 }
 
 /* The sums are added after all handshakes, so that the reason of a refusal reaches every neighbour. */
@@ -280,10 +279,8 @@ p2pi_tables_advance(p2pi_tables *self, int is_greeted)
 
     if (self->column_statistics == NULL || self->node->phase == P2PI_ENDED)
         return P2P_OK;
-    if (self->loaded.refusal.status != P2P_OK && self->logged == NULL)
+    if (self->refusal.status != P2P_OK && self->logged == NULL)
         return end_if_due(self, is_greeted);
-    if (self->pooling.roll_call != NULL) /* masked_pooling.c pools the columns */
-        return self->loaded.refusal.status != P2P_OK ? end_if_due(self, is_greeted) : P2P_OK;
     if (scan != NULL && is_greeted &&
         (st = p2pi_column_statistics_add(self->column_statistics, &scan->profile)) != P2P_OK)
         return st;
@@ -292,5 +289,5 @@ p2pi_tables_advance(p2pi_tables *self, int is_greeted)
     p2pi_column_statistics_send(self->column_statistics);
     if (self->logged != NULL)
         log_differences(self);
-    return self->loaded.refusal.status != P2P_OK ? end_if_due(self, is_greeted) : P2P_OK;
+    return self->refusal.status != P2P_OK ? end_if_due(self, is_greeted) : P2P_OK;
 }

@@ -7,9 +7,6 @@
 #include <p2popt/unstable/statistics.h>
 #include <stdlib.h>
 
-/* Words of an entry of a sum until the columns are known. They reach from 1e-88 to 1e88. */
-enum { UNKNOWN_SCALE_WORDS = 10 };
-
 /* Sites that do not pool their columns must have the same names in the same order. Cells are not sent. */
 static p2p_status
 find_marks(p2pi_tables *self)
@@ -45,15 +42,14 @@ p2pi_tables_new(p2pi_tables **out, const p2pi_node_state *node, p2pi_outbox *out
 
     if (self == NULL)
         return P2P_ENOMEM;
-    *self = (p2pi_tables){ .node = node,
-                           .outbox = outbox,
-                           .setup = setup,
-                           .loaded = { .validation = config->validation, .words = UNKNOWN_SCALE_WORDS } };
+    *self = (p2pi_tables){
+        .node = node, .outbox = outbox, .setup = setup, .loaded = { .validation = config->validation }
+    };
     if (node->swarm->study != NULL)
-        st = p2pi_studying_begin(self, config);
-    else if ((st = p2pi_loading_begin(self, config)) == P2P_OK)
-        st = self->loaded.problem != NULL ? find_marks(self) : begin_pooling(self, config->identity);
-    return st == P2P_OK && node->masked ? p2pi_masked_pooling_begin(self, config->identity) : st;
+        return p2p_fail(P2P_EINVAL, "the swarm has a study: expected p2p_study_node_new, or a site of the tool");
+    if ((st = p2pi_loading_begin(self, config)) != P2P_OK)
+        return st;
+    return self->loaded.problem != NULL ? find_marks(self) : begin_pooling(self, config->identity);
 }
 
 void
@@ -62,12 +58,9 @@ p2pi_tables_free(p2pi_tables *self)
     if (self == NULL)
         return;
     p2pi_sent_log_close(&self->site.sent);
-    p2pi_table_record_destroy(&self->site.record);
-    p2pi_roll_call_free(self->pooling.roll_call);
     p2p_problem_destroy(&self->own_problem);
     p2pi_column_statistics_free(self->column_statistics);
     p2pi_scan_destroy(&self->scan);
-    p2p_study_destroy(&self->study.run);
     p2p_data_destroy(&self->loaded.data);
 }
 

@@ -1,19 +1,16 @@
 /*
  * The way from the table of a site to its problem. The protocol includes no other header of this folder.
  *
- * Most nodes have their problem at once. Sites with their own files first pool their columns: by COLUMNS messages, or
- * by summaries in a masked run. The component also applies the limits of its site.
+ * Most nodes have their problem at once. Sites with their own files first pool their columns, by COLUMNS messages. The
+ * component also applies the limits of its site.
  */
 #ifndef P2PI_TABLES_H
 #define P2PI_TABLES_H
 
-#include "node/agreement/summary.h"
 #include "node/core/outbox.h"
 #include "node/membership/absences.h"
 #include "node/membership/fingerprint.h"
 #include "node/state/checkpoints.h"
-
-#include <p2popt/unstable/study.h>
 
 typedef struct p2pi_tables p2pi_tables;
 
@@ -36,21 +33,14 @@ typedef struct {
     p2p_problem *problem;    /* NULL until the columns are pooled */
     p2p_problem *validation; /* NULL: none */
     p2p_data *data;          /* NULL: the node has read none */
-    const p2p_study *study;  /* NULL until the study of the swarm is complete */
     p2pi_data_marks marks;
     size_t longest;    /* bytes of a COLUMNS packet; 0: the sites do not pool */
-    size_t words;      /* of an entry of a sum (collective/fixed_point.h); enough for products of two columns */
-    double run;        /* the largest number of a run in the roll call; 0: not known */
     struct {           /* of the key tolerate (weights.c) */
         double *of;    /* each node; NULL: the key is 0 */
         int by_rule;   /* the aggregator applies them */
         double factor; /* of the gradients of the problem */
     } weights;
-    struct { /* an error that ends the node later, so that the other sites learn its reason */
-        p2p_status status;
-        int is_private; /* its message may depend on rows */
-    } refusal;
-    p2pi_cause cause; /* of an error whose message must stay at the site. P2PI_CAUSE_FILE: the sent log has failed */
+    p2pi_cause cause; /* of an error whose message must stay at the site */
 } p2pi_loaded;
 
 /** The result has the same address until the component is freed. */
@@ -70,21 +60,16 @@ p2pi_change p2pi_tables_take(p2pi_tables *self, const p2pi_node_message *message
  * @param mean_weight set to the mean weight of the f_i in reach, if the problem weighs its samples.
  */
 double p2pi_tables_weigh(const p2pi_tables *self, const p2pi_absences *absences, double *mean_weight);
-/** Returns the error of a sent log that can no longer be written. */
-p2p_status p2pi_tables_sent_log_error(const p2pi_tables *self);
 /** The rounds have ended with the solution x. Log a warning if the fit may not exist. */
 void p2pi_tables_check_fit(const p2pi_tables *self, p2p_view x, const p2p_verdict *verdict);
 /** The node has ended. Append the totals of its messages to the sent log. */
 void p2pi_tables_end(p2pi_tables *self);
 
-/** The summaries by which a masked run pools its columns, or runs its study. Their owner is this component. */
-extern const p2pi_summary p2pi_tables_pooling[];
-
 /* ---- checkpoints, which may be NULL in the first two functions */
 
 /** Use the pooled sums of the newest checkpoint instead of new ones. P2P_EPROTO, P2P_ENOMEM. */
 p2p_status p2pi_tables_resume(p2pi_tables *self, const p2pi_checkpoints *checkpoints);
-/** As p2pi_checkpoints_bind, with the digest of the rows. Without masks, the problem must exist. */
+/** As p2pi_checkpoints_bind, with the digest of the rows. The problem must exist. */
 p2p_status p2pi_tables_bind(p2pi_tables *self, p2pi_checkpoints *checkpoints);
 /** Add the pooled sums to the arrays of a save (round 0), or let the load of a round skip them. */
 void p2pi_tables_list(p2pi_tables *self, p2pi_checkpoints *checkpoints, uint32_t round);

@@ -3,11 +3,9 @@
 #define P2PI_TABLES_STATE_H
 
 #include "node/tables/column_statistics.h"
-#include "node/tables/roll_call.h"
 #include "node/tables/tables.h"
 #include "privacy/sent_log.h"
 #include "privacy/site_limits.h"
-#include "study/study_run.h"
 
 struct p2pi_tables {
     const p2pi_node_state *node;
@@ -18,50 +16,24 @@ struct p2pi_tables {
     p2pi_scan *scan;                           /* instead of the problem and its data, until the columns are pooled */
     p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
     p2pi_differences *logged;                  /* NULL until the columns are pooled */
-    const char *refusal;                       /* the message of loaded.refusal */
+    struct { /* an error that ends the node later, so that the other sites learn its reason */
+        p2p_status status;
+        const char *message;
+    } refusal;
     double started, refused_at;
     p2pi_rows_digest digest;
     int has_digest;
-    struct {                       /* guarding.c */
-        p2pi_site_limits limits;   /* all 0: the node has no own table */
-        p2pi_table_record *record; /* NULL unless the run is a study */
-        p2pi_sent_log *sent;       /* NULL: none */
-        int sent_errno;            /* of the first line that could not be written */
-        const char *agreed;        /* the reason of the consent; NULL: the run needs none */
+    struct {                     /* guarding.c */
+        p2pi_site_limits limits; /* all 0: the node has no own table */
+        p2pi_sent_log *sent;     /* NULL: none */
+        const char *agreed;      /* the reason of the consent; NULL: the run needs none */
     } site;
-    struct {                       /* masked_pooling.c */
-        p2pi_roll_call *roll_call; /* NULL unless the run is masked */
-        p2pi_profile pool;
-        size_t *rows; /* of each site */
-    } pooling;
-    struct { /* studying.c. All are NULL if the swarm has no study */
-        p2p_study *run;
-        const p2pi_study *plan;
-        const p2pi_study_site *site;
-        p2pi_study_guard guard; /* without functions, the sums are exact */
-    } study;
 };
-
-/* ---- masked_pooling.c */
-
-/** Take the digest of the table, and prepare the roll call. P2P_ENOTSUP: masks cannot serve this table. */
-p2p_status p2pi_masked_pooling_begin(p2pi_tables *self, const p2p_identity *identity);
-
-/* ---- studying.c */
-
-/** Read the table for the study of the swarm, and take its digest. */
-p2p_status p2pi_studying_begin(p2pi_tables *self, const p2p_node_config *config);
-/** The functions of its summary. */
-size_t p2pi_studying_count(void *tables);
-p2p_status p2pi_studying_fill(void *tables, double *share);
-p2p_status p2pi_studying_use(void *tables, const double *sums);
 
 /* ---- loading.c */
 
-/** Set loaded.problem. If the columns must be pooled first, set scan or loaded.refusal instead. */
+/** Set loaded.problem. If the columns must be pooled first, set scan or refusal instead. */
 p2p_status p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config);
-/** Read the table with the pooled columns, and make the problem. */
-p2p_status p2pi_loading_read(p2pi_tables *self);
 
 /* ---- guarding.c */
 

@@ -233,8 +233,8 @@ def try_step(party, fault, step):
     return outcome
 
 
-def in_parallel(function, arguments):
-    with concurrent.futures.ThreadPoolExecutor(15) as pool:
+def in_parallel(function, arguments, threads=15):
+    with concurrent.futures.ThreadPoolExecutor(threads) as pool:
         return list(pool.map(lambda words: function(*words), arguments))
 
 
@@ -246,12 +246,15 @@ def steps(*trials):
 def all_steps(
     parties="inviter,guest,into-inviter,into-member,into-guest", faults="cut,kill,full", kinds="message,file"
 ):
-    def series(kind, fault, party):
-        outcomes = (try_step(party, fault, f"{kind}:{number}") for number in itertools.count(1))
+    """A trial mostly waits, so each series of steps has several lanes. Each lane takes every third step."""
+    lanes = 3
+
+    def lane(kind, fault, party, first):
+        outcomes = (try_step(party, fault, f"{kind}:{number}") for number in itertools.count(first, lanes))
         return set(itertools.takewhile(lambda outcome: outcome != "absent", outcomes))
 
-    plan = itertools.product(kinds.split(","), faults.split(","), parties.split(","))
-    assert all(outcomes == {"ok"} for outcomes in in_parallel(series, plan))
+    plan = itertools.product(kinds.split(","), faults.split(","), parties.split(","), range(1, lanes + 1))
+    assert all(outcomes == {"ok"} for outcomes in in_parallel(lane, plan, 15 * lanes))
 
 
 def plain(runs):

@@ -2,7 +2,6 @@
 #include "runner.h"
 
 #include <p2popt/unstable/all.h>
-#include <p2popt/unstable/masks.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -47,43 +46,6 @@ START_TEST(one_vector_excludes_newton)
     choice.one_vector = _i;
     ck_ok(p2p_swarm_choose(swarm, &choice));
     ck_assert_str_eq(p2p_swarm_get(swarm, "method"), _i ? "cold" : "newton-tracking");
-}
-END_TEST
-
-/* The choice must agree with p2p_swarm_unmasked, also if the tables are on other machines. */
-START_TEST(own_tables_get_masks_if_the_keys_allow_them)
-{
-    static const struct {
-        size_t nodes;
-        const char *key, *value;
-        int masked;
-    } cases[] = {
-        { 3, "seed", "1", 1 },
-        { 20, "seed", "1", 1 },
-        { 4, "problem", "svm", 1 },
-        { 4, "data", "csv:absent.csv", 1 },
-        { 4, "data", "", 1 },
-        { 3, "topology", "ring", 1 },
-        { 4, "compressor", "identity", 1 },
-        { 2, "seed", "1", 0 },
-        { 4, "topology", "ring", 0 },
-        { 4, "topology", "star", 0 },
-        { 4, "compressor", "qinf", 0 },
-        { 4, "aggregator", "median", 0 },
-        { 4, "min-nodes", "3", 0 },
-        { 4, "problem", "mlp", 0 },
-    };
-    const char *const given[] = { cases[_i].key, NULL };
-
-    ck_ok(p2p_swarm_set(swarm, "shard", "own"));
-    ck_ok(p2p_swarm_set(swarm, cases[_i].key, cases[_i].value));
-    choice.nodes = cases[_i].nodes;
-    choice.given = given;
-    ck_ok(p2p_swarm_choose(swarm, &choice));
-    for (size_t rank = 0; rank < choice.nodes; rank++)
-        ck_ok(p2p_swarm_add(swarm, NULL, NULL));
-    ck_assert_int_eq(p2p_swarm_unmasked(swarm) == NULL, cases[_i].masked);
-    ck_assert_int_eq(strstr(choice.reason, "masks") != NULL, cases[_i].masked);
 }
 END_TEST
 
@@ -136,7 +98,6 @@ choice_suite(void)
     tcase_set_tags(tc, "all-parts");
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_loop_test(tc, one_vector_excludes_newton, 0, 2);
-    tcase_add_loop_test(tc, own_tables_get_masks_if_the_keys_allow_them, 0, 14);
     tcase_add_test(tc, candidates_suit_the_problem);
     tcase_add_test(tc, a_named_method_gets_each_suitable_topology);
     tcase_add_test(tc, tolerate_follows_the_graph_and_keeps_a_given_method);

@@ -1,11 +1,10 @@
-/* All spellings of a spec give the same handshake, the same masks and the same run. */
+/* All spellings of a spec give the same handshake and the same run. */
 #include "swarms.h"
 
 #include "node/membership/fingerprint.h"
 #include "node/protocol/components.h"
 
 #include <p2popt/unstable/listing.h>
-#include <p2popt/unstable/masks.h>
 #include <p2popt/unstable/spec_traits.h>
 #include <stdio.h>
 
@@ -92,16 +91,6 @@ START_TEST(another_spelling_within_a_method_gives_the_same_run)
 }
 END_TEST
 
-START_TEST(another_spelling_keeps_the_masks)
-{
-    p2p_swarm *s = swarm_of(3, KEYS("topology=complete:", "method=proximal-newton:", "shard=own:", "aggregator=mean:",
-                                    "compressor=identity:", "channel=none:"));
-
-    ck_assert_pstr_eq(p2p_swarm_unmasked(s), NULL);
-    p2p_swarm_destroy(&s);
-}
-END_TEST
-
 START_TEST(another_spelling_keeps_the_defaults_of_other_keys)
 {
     p2p_swarm *s = swarm_of(4, KEYS("tolerate=1", "topology=complete:"));
@@ -169,7 +158,6 @@ spellings_suite(void)
 
     tcase_add_loop_test(tc, another_spelling_gives_the_same_run, 0, sizeof spellings / sizeof *spellings);
     tcase_add_loop_test(tc, another_spelling_within_a_method_gives_the_same_run, 0, 5);
-    tcase_add_test(tc, another_spelling_keeps_the_masks);
     tcase_add_test(tc, another_spelling_keeps_the_defaults_of_other_keys);
     tcase_add_loop_test(tc, no_row_depends_on_a_colon_or_on_a_written_default, 0, P2P_FAMILY_COUNT);
     tcase_add_test(tc, a_wrong_spec_has_no_traits_and_keeps_the_last_error);

@@ -6,7 +6,7 @@
  * one subtracts it. The masks thus cancel in the sum over all nodes, and in no other sum.
  *
  * The masks of a sum depend on its tag: a hash of the keys of all nodes, and of a context. The caller has one context
- * for each share. A node that starts again has a new key, which changes all masks of all nodes.
+ * for each share. One new key changes all masks of all nodes.
  */
 #ifndef P2PI_PAIR_MASKS_H
 #define P2PI_PAIR_MASKS_H
@@ -29,11 +29,11 @@ void p2pi_pair_masks_destroy(p2pi_pair_masks **self);
 
 /** The public key of this node. */
 const p2pi_bytes32 *p2pi_pair_masks_key(const p2pi_pair_masks *self);
-/** Set the public key of another node. NULL: it is no longer known. P2P_EPROTO: the key is weak. */
+/** Set the public key of another node. P2P_EPROTO: the key is weak. */
 p2p_status p2pi_pair_masks_learn(p2pi_pair_masks *self, size_t rank, const p2pi_bytes32 *key);
 
-/** Compute the tag of a context. Returns 0 if a key is missing. */
-int p2pi_pair_masks_tag(const p2pi_pair_masks *self, const p2pi_bytes32 *context, p2pi_bytes32 *tag);
+/** Compute the tag of a context, after the keys of all nodes were set. */
+void p2pi_pair_masks_tag(const p2pi_pair_masks *self, const p2pi_bytes32 *context, p2pi_bytes32 *tag);
 /** Add the masks of a tag to `count` numbers (fixed_point.h). No key may have changed since the tag was computed. */
 void p2pi_pair_masks_apply(const p2pi_pair_masks *self, const p2pi_bytes32 *tag, uint64_t *numbers, size_t count,
                            size_t words);

@@ -1,23 +1,14 @@
-#include "collective/fixed_point.h"
+#include "site/fixed_point.h"
 
 #include <math.h>
 #include <string.h>
 
-enum { WORD = 64, MANTISSA = 52, BIAS = 1075, GUARD = 40, WORDS_USUAL = 5 };
+enum { WORD = 64, MANTISSA = 52, BIAS = 1075, GUARD = 40 };
 
 static int
 fraction_bits(size_t words)
 {
     return 32 * (int)words - 28;
-}
-
-/* Five words reach from 2e-40 to 5e39. Each further word serves 16 more in the exponent. */
-size_t
-p2pi_fixed_words(int exponent)
-{
-    const size_t words = WORDS_USUAL + (size_t)exponent / 16;
-
-    return words < P2PI_WORDS_EXACT ? words : P2PI_WORDS_EXACT;
 }
 
 static void
@@ -80,7 +71,7 @@ double
 p2pi_fixed_decode(const uint64_t *number, size_t words)
 {
     const int is_negative = (int)(number[words - 1] >> (WORD - 1));
-    uint64_t positive[P2PI_WORDS_EXACT];
+    uint64_t positive[P2PI_WORDS_MAX];
     double value;
 
     memcpy(positive, number, words * sizeof *number);

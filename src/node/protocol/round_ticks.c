@@ -1,101 +1,10 @@
-/* The mode (mode.h) in which nodes send vectors to their neighbours. */
+#include "node/protocol/round_ticks.h"
+
 #include "node/protocol/changes.h"
-#include "node/protocol/ending.h"
-#include "node/protocol/holding.h"
 #include "node/protocol/requests.h"
-#include "node/protocol/returning.h"
-#include "node/protocol/rounds.h"
 #include "node/protocol/sitting_out.h"
-#include "node/protocol/starting.h"
 
 #include <math.h>
-
-/* ---- edges */
-
-static int
-drop(p2pi_machine *self, size_t i, int notify, const char *why)
-{
-    p2pi_inbox_forget(self->inbox, i, 0);
-    return p2pi_members_drop(self->members, i, notify, why);
-}
-
-static void
-restore(p2pi_machine *self, size_t i)
-{
-    p2pi_members_invite(self->members, i);
-}
-
-/* ---- rounds */
-
-/*
- * The models of roots differ until all their edges are restored. Each end offers a round after the later one of the two
- * nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same round.
- * With other methods it begins in the round of its model, so that the next node that joins sees the age of this model.
- */
-static uint32_t
-first_round(const p2pi_machine *self, uint32_t model)
-{
-    const uint32_t last = (uint32_t)self->node.values->rounds - 1;
-
-    if (!p2pi_has_own_loop(self) || model < self->node.round || model >= last)
-        return self->node.round;
-    return model + (p2pi_engine_traits_of(self->engine)->repeats != 0);
-}
-
-static void
-start(p2pi_machine *self, int joining)
-{
-    p2pi_rounds_provide_buffers(self);
-    for (size_t i = 0; joining && i < self->node.near.degree; i++)
-        if (p2pi_handshake_is_done(self->handshake, i))
-            restore(self, i);
-}
-
-static int
-ready(const p2pi_machine *self)
-{
-    return !p2pi_members_paused(self->members);
-}
-
-/* This is called again when the states of rejoining neighbours have arrived. */
-static int
-prepare(p2pi_machine *self)
-{
-    p2p_end end;
-
-    self->run.activity = P2PI_BETWEEN;
-    if (!p2pi_ending_ok(self, p2pi_ending_catch_up(self)))
-        return 0;
-    end = p2pi_ending_due(self);
-    if (end != P2P_END_NONE || self->end.leaves) {
-        p2pi_ending_finish(self, end != P2P_END_NONE ? end : p2pi_ending_requested(self));
-        return 0;
-    }
-    p2pi_sitting_out_round(self);
-    p2pi_returning_round(self);
-    if (p2pi_returning_waits(self)) {
-        self->run.activity = P2PI_RESTORING;
-        return 0;
-    }
-    if (p2pi_ending_has_served(self)) {
-        p2pi_ending_finish(self, P2P_END_LEFT);
-        return 0;
-    }
-    p2pi_outbox_vote(self->outbox, self->termination.end_count, self->termination.stop);
-    if (p2pi_changes_alone(self))
-        return 0;
-    p2pi_holding_round(self);
-    return 1;
-}
-
-static void
-complete(p2pi_machine *self)
-{
-    p2pi_failure_detector_round(self->failure_detector);
-    p2pi_ending_vote(self);
-}
-
-/* ---- ticks */
 
 static int
 is_awaited(const p2pi_machine *self, size_t i)
@@ -229,8 +138,8 @@ check_mean(p2pi_machine *self)
  * A node that sends no vectors, because it waits for a neighbour or for a gradient, sends heartbeats. stalls.h needs their
  * news at each tick.
  */
-static void
-tick(p2pi_machine *self)
+void
+p2pi_round_tick(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
     const int heartbeat_due = node->now - self->clock.heartbeat_at >= p2pi_heartbeat_period(node);
@@ -264,17 +173,3 @@ tick(p2pi_machine *self)
     if (p2pi_members_sits_out(self->members))
         p2pi_sitting_out_tick(self);
 }
-
-const p2pi_mode p2pi_synchronous_mode = {
-    .handler = P2PI_SYNCHRONOUS_HANDLER,
-    .advance_start = p2pi_starting_advance,
-    .first_round = first_round,
-    .start = start,
-    .ready = ready,
-    .prepare = prepare,
-    .waits = p2pi_rounds_waits,
-    .complete = complete,
-    .tick = tick,
-    .drop = drop,
-    .restore = restore,
-};

@@ -10,13 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum {
-    P2PI_WORDS_INTEGER = 2, /* words for integers of 32 bits */
-    P2PI_WORDS_EXACT = 35   /* words that hold every double exactly */
-};
-
-/** Words for sums of products of two numbers whose usual sizes are between 2^-exponent and 2^exponent. */
-size_t p2pi_fixed_words(int exponent);
+enum { P2PI_WORDS_MAX = 35 }; /* they hold every double exactly */
 
 /** Encode a number, rounded towards 0. Returns 0 if it is not finite, or too large. */
 int p2pi_fixed_encode(uint64_t *out, size_t words, double value);

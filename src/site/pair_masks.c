@@ -1,7 +1,7 @@
-#include "collective/pair_masks.h"
+#include "site/pair_masks.h"
 
 #include "base/fail.h"
-#include "collective/fixed_point.h"
+#include "site/fixed_point.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -12,7 +12,6 @@ enum { BLOCK_WORDS = 1024 }; /* of a mask that are generated at once */
 _Static_assert(sizeof(p2pi_bytes32) == crypto_kx_PUBLICKEYBYTES, "a public key has 32 bytes");
 
 typedef struct {
-    int is_known;
     p2pi_bytes32 key;
     uint8_t secret[crypto_kx_SESSIONKEYBYTES]; /* of the pair */
 } mask_partner;
@@ -36,7 +35,6 @@ p2pi_pair_masks_new(p2pi_pair_masks **out, size_t nodes, size_t rank)
     self->nodes = nodes;
     self->rank = rank;
     crypto_kx_keypair(self->of[rank].key.bytes, self->secret_key);
-    self->of[rank].is_known = 1;
     return P2P_OK;
 }
 
@@ -74,30 +72,20 @@ p2pi_pair_masks_learn(p2pi_pair_masks *self, size_t rank, const p2pi_bytes32 *ke
 {
     mask_partner *p = &self->of[rank];
 
-    if (key != NULL && p->is_known && memcmp(&p->key, key, sizeof *key) == 0)
-        return P2P_OK;
-    sodium_memzero(p, sizeof *p);
-    if (key == NULL)
-        return P2P_OK;
     p->key = *key;
-    p->is_known = exchange(self, rank, p);
-    return p->is_known ? P2P_OK : p2p_fail(P2P_EPROTO, "masks: node %zu has a weak key", rank);
+    return exchange(self, rank, p) ? P2P_OK : p2p_fail(P2P_EPROTO, "masks: node %zu has a weak key", rank);
 }
 
-int
+void
 p2pi_pair_masks_tag(const p2pi_pair_masks *self, const p2pi_bytes32 *context, p2pi_bytes32 *tag)
 {
     crypto_generichash_state hash;
 
     crypto_generichash_init(&hash, NULL, 0, sizeof tag->bytes);
     crypto_generichash_update(&hash, context->bytes, sizeof context->bytes);
-    for (size_t rank = 0; rank < self->nodes; rank++) {
-        if (!self->of[rank].is_known)
-            return 0;
+    for (size_t rank = 0; rank < self->nodes; rank++)
         crypto_generichash_update(&hash, self->of[rank].key.bytes, sizeof self->of[rank].key.bytes);
-    }
     crypto_generichash_final(&hash, tag->bytes, sizeof tag->bytes);
-    return 1;
 }
 
 /* The nonce is the index of the first number of a block. */
