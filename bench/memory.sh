@@ -1,6 +1,7 @@
 #!/bin/sh
 # The peak resident memory of the largest node, in vectors. It includes x, g and the messages in transit.
 # Usage: memory.sh [DIM], in the build folder. The output has rows for run-bench.sh, with the goals as yardsticks.
+# A goal is 6 vectors, plus the references and the dual vectors of the method.
 set -e
 dim=${1:-10000000}
 
@@ -21,8 +22,8 @@ done <<EOF
 6 4 ring sgd identity
 6 6 complete sgd identity
 6 6 complete sgd topk:k=1%
-8 4 ring choco topk:k=1%
-8 6 complete choco sign
-8 4 ring cold qinf:bits=4
-8 6 complete cold qinf:bits=4
+9 4 ring choco topk:k=1%
+12 6 complete choco sign
+12 4 ring cold qinf:bits=4
+18 6 complete cold qinf:bits=4
 EOF
