@@ -7,7 +7,7 @@
 #include "lockstep.h"
 
 #include "method/method_family.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 #include "search/search.h"
 #include "swarm/catalogue.h"
 

@@ -3,7 +3,7 @@
 #include "base/sized.h"
 #include "data/origin.h"
 #include "problem/bound.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 #include "statistics/families.h"
 #include "swarm/description.h"
 
@@ -88,7 +88,8 @@ needs_summed_hessian(const p2pi_situation *self, const p2p_problem *problem)
 {
     if (problem == NULL || !p2pi_has_coefficient_table(problem))
         return false;
-    return self->has_own_tables || p2pi_problem_is_plain(problem) || problem->regression.family == P2PI_POISSON;
+    return self->has_own_tables || p2pi_problem_is_plain(problem) ||
+           p2pi_regression_of(problem)->family == P2PI_POISSON;
 }
 
 /* The problem has the rows of this many nodes. */

@@ -2,7 +2,7 @@
 
 #include "base/fail.h"
 #include "model/model_state.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include <math.h>
 #include <stdlib.h>

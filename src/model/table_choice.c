@@ -6,7 +6,7 @@
 #include "data/partition.h"
 #include "data/table/cells.h"
 #include "data/table/column_verdict.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include <p2popt/unstable/spec_traits.h>
 #include <p2popt/unstable/table.h>

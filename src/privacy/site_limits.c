@@ -2,7 +2,7 @@
 
 #include "base/spec.h"
 #include "data/data_read.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 #include "swarm/description.h"
 
 #include <p2popt/unstable/swarm_details.h>

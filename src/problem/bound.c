@@ -49,16 +49,6 @@ p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, 
     return st;
 }
 
-double
-p2pi_longest_row(const p2pi_rows *a)
-{
-    double square = 0;
-
-    for (size_t j = 0; j < a->rows; j++)
-        square = fmax(square, p2pi_rows_square(a, j));
-    return sqrt(square);
-}
-
 /* ---- evidence */
 
 static double

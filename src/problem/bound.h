@@ -52,7 +52,5 @@ int p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound
  */
 p2p_status p2pi_convexity_near(p2p_problem *problem, const p2p_view *x, double smoothness, double *convexity,
                                double *radius);
-/** Returns the largest norm of a row. */
-double p2pi_longest_row(const p2pi_rows *a);
 
 #endif

@@ -2,7 +2,7 @@
  * f_i = 0: nothing but agreement. Each node starts at a vector of its own, a row of a file or random; methods that
  * average find their mean.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/fail.h"
 

@@ -95,22 +95,6 @@ p2p_problem_smoothness_matrix(p2p_problem *self, double *matrix)
     return st;
 }
 
-p2p_status
-p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double largest)
-{
-    double *squares = calloc(a->cols + 1, sizeof *squares); /* of each column */
-
-    if (squares == NULL)
-        return p2pi_fail_memory("problem", (a->cols + 1) * sizeof *squares);
-    p2pi_rows_column_squares(a, squares);
-    squares[a->cols] = a->ones ? (double)a->rows : 0;
-    if (largest > 0)
-        self->diagonal_share =
-            p2p_vec_norminf((p2p_view){ squares, a->cols + 1, P2P_F64 }) / (double)a->rows / largest;
-    free(squares);
-    return P2P_OK;
-}
-
 double
 p2pi_problem_diagonal(const p2p_problem *self)
 {

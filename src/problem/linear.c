@@ -3,7 +3,7 @@
  * grad r, Hessian A' diag(phi'') A / m + Hess r. An intercept is one more entry of x, behind the features, not
  * regularised. A row may have a weight, which multiplies phi, and an offset, which is added to a_j'x.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/decimal.h"
 #include "base/fail.h"

@@ -1,5 +1,6 @@
 libcore_la_SOURCES += \
 	%D%/bound.c %D%/bound.h \
+	%D%/built_in.c %D%/built_in.h %D%/built_in_parts.c \
 	%D%/call_checks.c %D%/call_checks.h \
 	%D%/consensus.c \
 	%D%/curvature.c \

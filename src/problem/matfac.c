@@ -8,7 +8,7 @@
  *
  * Source: Koren, Bell, Volinsky, "Matrix factorization techniques for recommender systems", IEEE Computer 2009.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/fail.h"
 #include "base/numeric/sum.h"

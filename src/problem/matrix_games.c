@@ -7,7 +7,7 @@
  * A node has the whole matrix of its own operator, or some rows of a common one. It multiplies these rows by the number of
  * nodes, so that the mean of the operators is that of the file.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/fail.h"
 #include "base/token.h"

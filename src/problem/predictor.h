@@ -13,7 +13,7 @@ typedef enum {
 } p2pi_response;
 
 /** All zeros are a predictor of the kind P2P_MODEL_NONE. */
-typedef struct {
+typedef struct p2pi_predictor {
     p2p_model_kind kind;
     size_t classes;                 /* 0: a regression */
     double first_label, label_step; /* the label of class c is first_label + c label_step */

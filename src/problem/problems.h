@@ -3,13 +3,12 @@
 #define P2PI_PROBLEMS_H
 
 #include "base/arena.h"
-#include "data/dataset.h"
 #include "problem/domain.h"
-#include "problem/predictor.h"
-#include "problem/regression.h"
 
 #include <p2popt/problem.h>
-#include <p2popt/unstable/spec_traits.h>
+#include <stdbool.h>
+
+struct p2pi_predictor;
 
 enum {
     P2PI_PROBLEM_DATA = 1,       /* needs a data set; the others draw their own */
@@ -57,7 +56,7 @@ typedef struct {
     /** grad of a node of floats, in floats: for models where the double's exactness costs twice the time. */
     void (*grad_f32)(p2p_problem *self, const float *x, const size_t *idx, size_t m, float *g); /* NULL-able */
     /** Fill an empty predictor, for the features as the data set has them. NULL: the problem predicts nothing. */
-    p2p_status (*describe)(const p2p_problem *self, const double *x, p2pi_predictor *out);
+    p2p_status (*describe)(const p2p_problem *self, const double *x, struct p2pi_predictor *out);
 } p2pi_problem_vt;
 
 struct p2p_problem {
@@ -75,10 +74,15 @@ struct p2p_problem {
     unsigned flags;
     unsigned other_owners;
     p2pi_domain domain;
-    p2pi_regression regression;
+    struct p2pi_regression *regression; /* NULL: the problem is no regression */
     int muted; /* a rehearsal must not call the program, so its Hessian and its prox count as the identity */
     p2p_dtype type;
-    const p2p_data *data;
+    const p2p_data *data; /* the core does not look into it */
+    struct {
+        const size_t *rows; /* of each node; 0: not known */
+        size_t count, total;
+        bool are_claimed; /* each site has counted its own file */
+    } shards;
     size_t node, nodes;
     uint64_t seed;
     int weighs_samples;    /* the option weights is samples */
@@ -96,13 +100,6 @@ struct p2p_problem {
     int have_epoch;
 };
 
-/** Returns 1 if the labels of the problem are classes. */
-static inline int
-p2pi_problem_has_classes(const p2pi_problem_vt *vt)
-{
-    return vt->accuracy != NULL;
-}
-
 /** Whether the problem has the trait P2PI_PROBLEM_APART. */
 int p2pi_problem_starts_apart(const p2p_problem *self);
 
@@ -116,30 +113,12 @@ double p2pi_problem_diagonal(const p2p_problem *self);
  * all samples, or their constants are unknown. P2P_ENOMEM. Source: Gower et al., ICML 2019, arXiv:1901.09401.
  */
 p2p_status p2pi_problem_batch_smoothness(p2p_problem *self, size_t batch, double *smoothness);
-/** For `constants` of a model whose Hessians are bounded by a multiple of A'A / rows, with this largest eigenvalue. */
-p2p_status p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double largest);
 
 /** A problem with dim entries of another one, and with their layers. It has no gradients. P2P_ENOMEM. */
 p2p_status p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, size_t dim);
 
 /** Replace the weight of a built-in problem by another positive number. */
 void p2pi_problem_reweigh(p2p_problem *self, double weight);
-
-/** As p2p_spec_parse. */
-p2p_status p2pi_problem_spec(const char *text, p2p_spec *out);
-
-/** The table of a parsed problem. */
-static inline const p2pi_problem_vt *
-p2pi_problem_row(const p2p_spec *spec)
-{
-    return (const p2pi_problem_vt *)spec->row;
-}
-
-/** The table of the problem that a spec names, or NULL. */
-const p2pi_problem_vt *p2pi_problem_named(const char *spec);
-
-/** Index function of the family. */
-const p2p_entry *p2pi_problem_entry(size_t i);
 
 /** Append a layer; dim grows. The name is not copied. */
 p2p_status p2pi_problem_layer(p2p_problem *self, const char *name, size_t rows, size_t cols, unsigned flags);
@@ -148,38 +127,9 @@ p2p_status p2pi_problem_layer(p2p_problem *self, const char *name, size_t rows, 
  */
 p2p_status p2pi_problem_set(p2p_problem *self, const char *text);
 
-/* p2p_problem_new finds these two options by their names. It replaces auto before `open`, and applies the weights. */
-enum { P2PI_WEIGHTS_AUTO, P2PI_WEIGHTS_NODES, P2PI_WEIGHTS_SAMPLES };
-#define P2PI_WEIGHTS_OPTION(type, field)                                                                             \
-    {                                                                                                                \
-        "weights", P2P_OPT_CHOICE, "auto", "auto|nodes|samples", NULL,                                               \
-            "equal weight in f for all nodes, or for all samples; auto: samples for a table", offsetof(type, field)  \
-    }
-#define P2PI_INTERCEPT_OPTION(type, field)                                                                           \
-    {                                                                                                                \
-        "intercept", P2P_OPT_BOOL, "auto", NULL, NULL,                                                               \
-            "add a constant term, not regularised; auto: yes for a table", offsetof(type, field)                     \
-    }
+/** Allocate the memory of minibatches and of a node of floats, once dim and samples are known. P2P_ENOMEM. */
+p2p_status p2pi_problem_make_scratch(p2p_problem *self);
 
-/** n numbers in the arena, uniform in [low, high), from a round of the node's data stream. P2P_ENOMEM. */
-p2p_status p2pi_problem_draw(p2p_problem *self, uint32_t round, size_t n, double low, double high, double **out);
-/** 0.1 times normal numbers of the seed, the same at all nodes. */
-void p2pi_problem_small_start(p2p_problem *self, double *x);
-
-/**
- * The samples' classes as 0 .. *count - 1, for members with data.
- *
- * @param wish the option classes: P2P_AUTO_INT, or how many. At least two. P2P_EINVAL, P2P_ENOMEM.
- */
-p2p_status p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, const uint32_t **labels);
-/**
- * The samples' classes as sign = label * scale + shift, with the sign -1 or +1.
- *
- * @param positive the class with the sign +1; "": the evident one (data/classes.h), or else the second one.
- * @param is_event the model reports the odds or the hazard of this class, so a text that is not evident must be named.
- * @return P2P_OK; P2P_EINVAL; P2P_ENOMEM.
- */
-p2p_status p2pi_problem_signs(p2p_problem *self, const char *positive, int is_event, double *scale, double *shift);
 /** Memory for Hessians, as much at each call, zeroed at the first: rounds after that allocate nothing. NULL: P2P_ENOMEM. */
 double *p2pi_problem_hessian_work(p2p_problem *self, size_t entries);
 

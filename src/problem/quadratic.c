@@ -1,5 +1,5 @@
 /* f_i(x) = 1/2 (x - c_i)' D_i (x - c_i), D_i diagonal: the theory's test case. x* = sum D_i c_i / sum D_i. */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/fail.h"
 #include "base/numeric/clones.h"

@@ -3,7 +3,7 @@
  * minimisers. The problem then becomes f(P x) + c/2 |x - P x|^2, where P sets the reference levels to 0. It keeps its
  * dimension, and every method finds the coefficients that R and statsmodels report.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include <math.h>
 #include <string.h>
@@ -18,10 +18,18 @@ typedef struct p2pi_references {
     double *x, *v; /* scratch for P x and P v */
 } reference_levels;
 
+const p2pi_regression *
+p2pi_regression_of(const p2p_problem *self)
+{
+    static const p2pi_regression none = { P2PI_NO_REGRESSION };
+
+    return self->regression != NULL ? self->regression : &none;
+}
+
 static const reference_levels *
 references_of(const p2p_problem *self)
 {
-    return self->regression.references;
+    return p2pi_regression_of(self)->references;
 }
 
 /* ---- the functions of the problem */
@@ -180,7 +188,9 @@ p2pi_problem_regression(p2p_problem *self, const p2pi_regression *facts)
     const size_t columns = self->data->schema.column_count;
     reference_levels *r;
 
-    self->regression = *facts;
+    if ((self->regression = p2pi_arena_take(self->arena, sizeof *facts)) == NULL)
+        return P2P_ENOMEM;
+    *self->regression = *facts;
     if (!p2pi_problem_is_plain(self) || columns == 0)
         return P2P_OK;
     if ((r = p2pi_arena_take(self->arena, sizeof *r)) == NULL ||
@@ -195,7 +205,7 @@ p2pi_problem_regression(p2p_problem *self, const p2pi_regression *facts)
     r->outer = *self->vt;
     replace_functions(&r->outer);
     self->vt = &r->outer;
-    self->regression.references = r;
+    self->regression->references = r;
     return P2P_OK;
 }
 
@@ -213,7 +223,7 @@ p2pi_problem_is_reference(const p2p_problem *self, size_t entry)
 int
 p2pi_problem_is_plain(const p2p_problem *self)
 {
-    const p2pi_regression *facts = &self->regression;
+    const p2pi_regression *facts = p2pi_regression_of(self);
 
     return facts->family != P2PI_NO_REGRESSION && facts->family != P2PI_SOFTMAX && facts->lambda == 0 &&
            !(self->flags & P2P_PROBLEM_PROX);

@@ -18,7 +18,7 @@ typedef enum {
     P2PI_SOFTMAX
 } p2pi_regression_family;
 
-typedef struct {
+typedef struct p2pi_regression {
     p2pi_regression_family family;
     double lambda;
     struct p2pi_references *references; /* set by p2pi_problem_regression; NULL: there are none */
@@ -36,6 +36,9 @@ typedef struct {
  * text column then has no effect on the losses, and the minimiser has 0 there. P2P_ENOMEM.
  */
 p2p_status p2pi_problem_regression(p2p_problem *self, const p2pi_regression *facts);
+
+/** Other problems have the family P2PI_NO_REGRESSION. */
+const p2pi_regression *p2pi_regression_of(const p2p_problem *self);
 
 /** Returns 1 if this entry of x belongs to a reference level. */
 int p2pi_problem_is_reference(const p2p_problem *self, size_t entry);

@@ -6,7 +6,7 @@
  * y has an entry for each row of the whole set; node i owns the block y_i, and its operator is 0 elsewhere. The
  * adversary's best answer leaves rho / (rho - 1) times least squares, with the same x*.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/fail.h"
 #include "base/numeric/lanczos.h"

@@ -8,7 +8,7 @@
  *
  * Rosato, Panella, Osipov, Kleyko, arXiv:2106.00881 and 2106.09831.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 #include "problem/random_network.h"
 #include "problem/ridge.h"
 

@@ -7,7 +7,7 @@
  * Members differ in the sizes of u and v and in what they draw. Uniform numbers are of the node's data stream: round 0
  * is for P, 1 for Q, 2 for B, 3 for p and 4 for q.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/fail.h"
 #include "base/numeric/lanczos.h"

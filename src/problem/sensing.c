@@ -5,7 +5,7 @@
  *
  * Source: Burer, Monteiro, Mathematical Programming 95, 2003 (the factored form).
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/numeric/sum.h"
 

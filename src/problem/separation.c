@@ -4,7 +4,7 @@
  *
  * Source: Albert, Anderson, Biometrika 71, 1984.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include <math.h>
 #include <p2popt/unstable/statistics.h>
@@ -14,9 +14,9 @@
 static bool
 can_separate(const p2p_problem *self)
 {
-    const p2pi_regression_family family = self->regression.family;
+    const p2pi_regression_family family = p2pi_regression_of(self)->family;
 
-    if (self->regression.lambda > 0 || (self->flags & P2P_PROBLEM_PROX))
+    if (p2pi_regression_of(self)->lambda > 0 || (self->flags & P2P_PROBLEM_PROX))
         return false;
     return family == P2PI_LOGISTIC || family == P2PI_POISSON || family == P2PI_SOFTMAX;
 }
@@ -44,9 +44,9 @@ least_logarithm(const p2p_problem *self, const p2pi_predictor *model, size_t row
     const double first = score_of(self->data, model, row, 0);
     double low = first, high = first;
 
-    if (self->regression.family == P2PI_POISSON)
+    if (p2pi_regression_of(self)->family == P2PI_POISSON)
         return first;
-    if (self->regression.family == P2PI_LOGISTIC)
+    if (p2pi_regression_of(self)->family == P2PI_LOGISTIC)
         return -fabs(first);
     for (size_t output = 1; output < model->classes; output++) {
         const double score = score_of(self->data, model, row, output);

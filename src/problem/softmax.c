@@ -9,7 +9,7 @@
  *
  * Source: Boehning, "Multinomial logistic regression algorithm", AISM 1992 (the Hessian's bound).
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/fail.h"
 #include "base/numeric/sum.h"

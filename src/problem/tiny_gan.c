@@ -9,7 +9,7 @@
  *
  * Source: a linear discriminator as in Mescheder, Geiger, Nowozin, ICML 2018, arXiv:1801.04406, section 2.
  */
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include "base/fail.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/fail.h"
 #include "base/host.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 #include "solve/double_vectors.h"
 
 #include <math.h>

@@ -21,14 +21,14 @@ p2pi_model_family_at(p2pi_regression_family family)
 const p2pi_model_family *
 p2pi_model_family_of(const p2p_problem *problem)
 {
-    return &families[problem->regression.family];
+    return &families[p2pi_regression_of(problem)->family];
 }
 
 /* The samples and LIBSVM files are for benchmarks of methods, and many of them have dependent features. */
 int
 p2pi_has_coefficient_table(const p2p_problem *problem)
 {
-    const p2pi_regression_family family = problem->regression.family;
+    const p2pi_regression_family family = p2pi_regression_of(problem)->family;
 
     return family != P2PI_NO_REGRESSION && family != P2PI_SOFTMAX && problem->dim <= TERMS_MAX &&
            (problem->data->whole->is_user_table || p2p_data_summary(problem->data)[0] == '\0');

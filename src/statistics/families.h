@@ -2,7 +2,7 @@
 #ifndef P2PI_FAMILIES_H
 #define P2PI_FAMILIES_H
 
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 typedef struct {
     const char *name;  /* "logistic regression" */

@@ -2,7 +2,7 @@
 #ifndef P2PI_TERM_TABLE_H
 #define P2PI_TERM_TABLE_H
 
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include <jansson.h>
 #include <p2popt/unstable/statistics.h>

@@ -12,7 +12,7 @@
 #include "data/partition.h"
 #include "method/automatic.h"
 #include "method/method_family.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 #include "topology/generator.h"
 #include "transport/transport.h"
 

@@ -173,9 +173,9 @@ p2pi_tolerate_protects(const p2pi_description *v, const p2p_topology *graph, con
 static const size_t *
 rows_of_shards(const p2p_problem *problem, size_t nodes)
 {
-    const p2p_data *data = problem != NULL && problem->may_weigh_samples ? problem->data : NULL;
-
-    return data != NULL && !data->own && data->schema.site_count == nodes ? data->schema.site_rows : NULL;
+    if (problem == NULL || !problem->may_weigh_samples || problem->shards.are_claimed)
+        return NULL;
+    return problem->shards.count == nodes ? problem->shards.rows : NULL;
 }
 
 p2p_status

@@ -2,7 +2,7 @@
 #include "node/tables/tables_state.h"
 #include "privacy/disclosure.h"
 #include "privacy/site_consent.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "data/data_summary.h"
 #include "data/empty_columns.h"
 #include "node/tables/tables_state.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include <math.h>
 #include <p2popt/unstable/data_details.h>

@@ -2,7 +2,7 @@
 #include "data/dataset.h"
 #include "node/tables/rows_digest.h"
 #include "node/tables/tables_state.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include <p2popt/unstable/statistics.h>
 #include <stdlib.h>

@@ -8,8 +8,6 @@
  */
 #include "aggregate/aggregator_family.h"
 #include "base/text.h"
-#include "data/dataset.h"
-#include "data/partition.h"
 #include "node/tables/tables_state.h"
 #include "problem/problems.h"
 #include "swarm/tolerate.h"
@@ -91,16 +89,17 @@ mean_of_tolerate(const p2pi_tables *self, const p2pi_absences *absences)
 
 /* Returns 1 if the rows of a node in reach are not known. */
 static double
-mean_of_rows(const p2pi_tables *self, const p2pi_absences *absences, const p2p_data *data)
+mean_of_rows(const p2pi_tables *self, const p2pi_absences *absences)
 {
+    const p2p_problem *problem = self->loaded.problem;
     const size_t nodes = p2p_swarm_size(self->node->swarm);
     size_t present = 0, rows = 0;
 
     /* The count of a site with its own file may be forged. */
-    if (data->schema.site_count != nodes || (data->own && self->node->tolerated > 0))
+    if (problem->shards.count != nodes || (problem->shards.are_claimed && self->node->tolerated > 0))
         return 1;
     for (uint32_t rank = 0; rank < nodes; rank++) {
-        const size_t count = data->schema.site_rows[rank];
+        const size_t count = problem->shards.rows[rank];
 
         if (rank != self->node->rank && p2pi_absences_lacks(absences, rank))
             continue;
@@ -109,13 +108,13 @@ mean_of_rows(const p2pi_tables *self, const p2pi_absences *absences, const p2p_d
         rows += count;
         present++;
     }
-    return (double)nodes * (double)rows / ((double)present * (double)data->total);
+    return (double)nodes * (double)rows / ((double)present * (double)problem->shards.total);
 }
 
 double
 p2pi_tables_weigh(const p2pi_tables *self, const p2pi_absences *absences, double *mean_weight)
 {
     if (self->loaded.problem->weighs_samples)
-        *mean_weight = mean_of_rows(self, absences, self->loaded.problem->data);
+        *mean_weight = mean_of_rows(self, absences);
     return self->loaded.weights.of != NULL ? mean_of_tolerate(self, absences) : *mean_weight;
 }

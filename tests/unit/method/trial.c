@@ -1,6 +1,6 @@
 #include "trial.h"
 
-#include "problem/problems.h"
+#include "problem/built_in.h"
 #include "search/search.h"
 #include "swarm/catalogue.h"
 

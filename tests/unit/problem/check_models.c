@@ -2,7 +2,7 @@
 #include "runner.h"
 
 #include "data/dataset.h"
-#include "problem/problems.h"
+#include "problem/built_in.h"
 
 #include <math.h>
 #include <p2popt/unstable/all.h>
