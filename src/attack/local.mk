@@ -5,5 +5,4 @@ libcore_la_SOURCES += \
 	%D%/board.c %D%/board.h \
 	%D%/byzantine.c %D%/byzantine.h \
 	%D%/forgery.c %D%/forgery.h \
-	%D%/honest_optimum.c %D%/honest_optimum.h \
 	%D%/hostile_link.c %D%/hostile_link.h

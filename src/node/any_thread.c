@@ -1,6 +1,5 @@
 /* Functions of a node that callbacks and other threads may call while it runs. */
 #include "base/host.h"
-#include "data/dataset.h"
 #include "node/protocol/node_verdict.h"
 #include "node/stepping.h"
 #include "swarm/description.h"

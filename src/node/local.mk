@@ -5,7 +5,6 @@ libcore_la_SOURCES += \
 	%D%/enquiry.c \
 	%D%/node.c \
 	%D%/own_loop.c %D%/own_loop.h \
-	%D%/preflight.c %D%/preflight.h \
 	%D%/run_count.c %D%/run_count.h \
 	%D%/snapshot.c %D%/snapshot.h \
 	%D%/stepping.c %D%/stepping.h \
@@ -70,6 +69,8 @@ libcore_la_SOURCES += \
 	%D%/protocol/node_verdict.c %D%/protocol/node_verdict.h \
 	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/protocol/ticks.c \
+	%D%/provider/provider.c %D%/provider/provider.h \
+	%D%/provider/weights.c %D%/provider/weights.h \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
 	%D%/state/checkpoints.c %D%/state/checkpoints.h \
 	%D%/state/health_record.c %D%/state/health_record.h \
@@ -78,8 +79,9 @@ libcore_la_SOURCES += \
 	%D%/state/work_clock.c %D%/state/work_clock.h \
 	%D%/tables/column_statistics.c %D%/tables/column_statistics.h \
 	%D%/tables/guarding.c \
+	%D%/tables/honest_optimum.c %D%/tables/honest_optimum.h \
 	%D%/tables/loading.c \
+	%D%/tables/preflight.c \
 	%D%/tables/robust_columns.c %D%/tables/robust_columns.h \
 	%D%/tables/rows_digest.c %D%/tables/rows_digest.h \
-	%D%/tables/tables.c %D%/tables/tables.h %D%/tables/tables_state.h \
-	%D%/tables/weights.c
+	%D%/tables/tables.c %D%/tables/tables.h

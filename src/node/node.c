@@ -2,7 +2,6 @@
 #include "base/fail.h"
 #include "base/host.h"
 #include "node/failed_start.h"
-#include "node/preflight.h"
 #include "node/run_count.h"
 #include "node/stepping.h"
 #include "swarm/description.h"
@@ -45,8 +44,8 @@ check_keys(const p2p_node_config *config)
     return P2P_OK;
 }
 
-static p2p_status
-check_link(const p2p_node_config *config)
+p2p_status
+p2pi_node_check_link(const p2p_node_config *config)
 {
     p2p_neighbourhood near = p2p_topology_at(config->swarm->layout->topology, config->rank);
     const char *own = p2p_swarm_endpoint(config->swarm, config->rank);
@@ -81,7 +80,7 @@ p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_cause 
 
     snprintf(error, sizeof error, "%s", p2p_last_error());
     if (p2pi_swarm_layout(config->swarm) == P2P_OK && config->rank < p2p_swarm_size(config->swarm) &&
-        is_local_failure(config->swarm, status) && check_link(config) == P2P_OK)
+        is_local_failure(config->swarm, status) && p2pi_node_check_link(config) == P2P_OK)
         p2pi_failed_start_announce(config, cause != P2PI_NO_CAUSE ? cause : p2pi_cause_of(status));
     return p2p_fail(status, "%s", error);
 }
@@ -89,7 +88,7 @@ p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_cause 
 static p2p_status
 open_link(p2p_node *self, const p2p_node_config *config)
 {
-    p2p_status st = check_link(config);
+    p2p_status st = p2pi_node_check_link(config);
     p2pi_cause cause;
 
     if (st != P2P_OK)
@@ -185,21 +184,6 @@ p2p_node_withdraw(const p2p_node_config *given, p2p_status status)
 
     if (p2pi_config_take(&config, given) == P2P_OK)
         p2pi_node_withdraw(&config, status, P2PI_NO_CAUSE);
-}
-
-p2p_status
-p2p_node_check(const p2p_node_config *given)
-{
-    P2PI_NO_CANCEL;
-    p2p_node_config config;
-    p2p_status st = p2pi_config_take(&config, given);
-
-    if (st == P2P_OK && config.own != NULL)
-        return p2p_fail(P2P_ENOTSUP,
-                        "p2p_node_check: config.own is set: expected config.problem, or a built-in problem");
-    if (st != P2P_OK || (st = p2pi_swarm_layout(config.swarm)) != P2P_OK || (st = p2pi_preflight(&config)) != P2P_OK)
-        return st;
-    return check_link(&config);
 }
 
 p2p_status

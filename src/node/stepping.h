@@ -26,6 +26,8 @@ struct p2p_node {
     int ended;
 };
 
+/** Check the endpoints and the keys that a node needs for its link. The swarm has its layout. */
+p2p_status p2pi_node_check_link(const p2p_node_config *config);
 /** As p2p_node_new, with a config from p2pi_config_take. network: NULL for ZeroMQ. */
 p2p_status p2pi_node_new(p2p_node **out, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs);
 /** As p2p_node_withdraw, with a cause or P2PI_NO_CAUSE. Returns the status, and keeps the last error. */

@@ -53,9 +53,6 @@ p2pi_site_limits_refuse_idle(const p2p_node_config *config)
 
     if (value == NULL)
         return P2P_OK;
-    if (config->problem != NULL)
-        return p2p_fail(P2P_EINVAL, "%s=%.40s does nothing with the problem of a program: expected an own table",
-                        name, value);
     return p2p_fail(P2P_EINVAL, "%s=%.40s does nothing with shard=%s: expected shard own", name, value, shard);
 }
 

@@ -9,16 +9,74 @@
 #include "base/spec_reader.h"
 #include "collective/radio.h"
 #include "compress/compressor_table.h"
-#include "data/partition.h"
 #include "method/automatic.h"
 #include "method/method_family.h"
-#include "problem/built_in.h"
 #include "topology/generator.h"
 #include "transport/transport.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* ---- the keys of the provider. Without one, their texts have no meaning */
+
+#define P2P_PROVIDER(name) extern const p2pi_provider_keys p2pi_keys_##name;
+#include "providers.def"
+#undef P2P_PROVIDER
+
+static const p2p_entry *
+no_entry(size_t i)
+{
+    (void)i;
+    return NULL;
+}
+
+static p2p_status
+keep_text(const char *text, p2p_spec *out)
+{
+    return p2pi_spec_fill(out, text, NULL, 0);
+}
+
+static p2p_status
+refuse_study(char **out, const char *origin, const char *text)
+{
+    (void)out, (void)text;
+    return p2p_fail(P2P_ENOTSUP, "%s: this library has no studies", origin);
+}
+
+const p2pi_provider_keys *
+p2pi_catalogue_keys(void)
+{
+    static const p2pi_provider_keys none = { no_entry, keep_text, keep_text, refuse_study };
+    static const p2pi_provider_keys *const keys[] = {
+#define P2P_PROVIDER(name) &p2pi_keys_##name,
+#include "providers.def"
+#undef P2P_PROVIDER
+        &none
+    };
+
+    return keys[0];
+}
+
+static const p2p_entry *
+problem_at(size_t i)
+{
+    return p2pi_catalogue_keys()->problem_at(i);
+}
+
+static p2p_status
+problem_spec(const char *text, p2p_spec *out)
+{
+    return p2pi_catalogue_keys()->problem(text, out);
+}
+
+static p2p_status
+shard_spec(const char *text, p2p_spec *out)
+{
+    return p2pi_catalogue_keys()->shard(text, out);
+}
+
+/* ---- the families */
 
 static p2p_status
 method_spec(const char *text, p2p_spec *out)
@@ -51,12 +109,12 @@ static const struct {
     [P2P_FAMILY_COMPRESSOR] = { "compressor", p2pi_compressor_entry, compressor_spec },
     [P2P_FAMILY_TOPOLOGY] = { "topology", p2pi_topology_entry, p2pi_topology_spec },
     [P2P_FAMILY_MIXING] = { "mixing", p2pi_mixing_entry, p2pi_mixing_spec },
-    [P2P_FAMILY_PROBLEM] = { "problem", p2pi_problem_entry, p2pi_problem_spec },
+    [P2P_FAMILY_PROBLEM] = { "problem", problem_at, problem_spec },
     [P2P_FAMILY_AGGREGATOR] = { "aggregator", p2pi_aggregator_entry, p2pi_aggregator_parse },
     [P2P_FAMILY_TRANSPORT] = { "transport", p2pi_transport_entry, p2pi_transport_spec },
     [P2P_FAMILY_ATTACK] = { "attack", p2pi_attack_entry, NULL },
     [P2P_FAMILY_CHANNEL] = { "channel", p2pi_radio_entry, p2pi_radio_spec },
-    [P2P_FAMILY_COUNT] = { "shard", NULL, p2pi_partition_spec },
+    [P2P_FAMILY_COUNT] = { "shard", NULL, shard_spec },
 };
 
 const char *

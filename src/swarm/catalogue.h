@@ -6,6 +6,17 @@
 #include <p2popt/unstable/listing.h>
 #include <p2popt/unstable/spec_traits.h>
 
+/** The parsers of the keys that only the provider of the built-in problems uses; see providers.def. */
+typedef struct {
+    const p2p_entry *(*problem_at)(size_t i);
+    p2p_status (*problem)(const char *text, p2p_spec *out);
+    p2p_status (*shard)(const char *text, p2p_spec *out);
+    /** Check a text, or the file `origin` if it is NULL. *out is from malloc. */
+    p2p_status (*study)(char **out, const char *origin, const char *text);
+} p2pi_provider_keys;
+
+const p2pi_provider_keys *p2pi_catalogue_keys(void);
+
 /** The table of a parsed method. */
 static inline const p2p_method *
 p2pi_method_row(const p2p_spec *spec)

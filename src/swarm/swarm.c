@@ -16,7 +16,6 @@
 #include "base/spec.h"
 #include "base/text.h"
 #include "base/units_text.h"
-#include "study/study_plan.h"
 #include "swarm/catalogue.h"
 #include "swarm/description.h"
 #include "swarm/granularity.h"
@@ -368,7 +367,7 @@ p2p_swarm_set_study(p2p_swarm *self, const char *origin, const char *text)
     p2p_status st = origin != NULL ? fixed(self) : p2pi_fail_null(__func__);
     char *copy;
 
-    if (st != P2P_OK || (st = p2pi_study_source(&copy, origin, text)) != P2P_OK)
+    if (st != P2P_OK || (st = p2pi_catalogue_keys()->study(&copy, origin, text)) != P2P_OK)
         return st;
     free(self->study);
     self->study = copy;

@@ -1,6 +1,5 @@
 /* Makes and destroys the components of a node, and connects them with the driver. */
 #include "attack/attack_filter.h"
-#include "attack/honest_optimum.h"
 #include "base/fail.h"
 #include "base/sized.h"
 #include "node/membership/fingerprint.h"
@@ -35,8 +34,6 @@ take_filter(p2pi_machine *self, const p2p_node_config *config)
     self->given.attack = p2pi_role_attack(self->given.role);
     self->given.role->board = self->setup.board;
     *filter = self->given.role->filter;
-    if (p2pi_role_wants_optimum(self->given.role) && config->problem == NULL)
-        p2pi_role_find_optimum(self->given.role, node->swarm);
     return st;
 }
 
@@ -53,22 +50,20 @@ flips_labels(const p2pi_machine *self)
     return self->given.attack != NULL && p2pi_attack_tactic(self->given.attack) == P2PI_TACTIC_DATA;
 }
 
-/* A node that attacks vectors does not pack them, so that its link can change their bytes. */
 static p2p_status
-make_tables(p2pi_machine *self, const p2p_node_config *config)
+make_provider(p2pi_machine *self, const p2p_node_config *config)
 {
     p2pi_node_state *node = &self->node;
-    const p2pi_tables_setup setup = { .is_site = self->setup.is_site,
-                                      .attack = self->given.role != NULL ? self->given.role->name : NULL,
-                                      .flips_labels = flips_labels(self),
-                                      .dim = &node->dim };
-    p2p_status st;
 
     if ((self->outbox = p2pi_outbox_new(node)) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
-    if ((st = p2pi_tables_new(&self->tables, node, self->outbox, config, setup)) == P2P_OK)
-        self->loaded = p2pi_tables_loaded(self->tables);
-    return st;
+    return p2pi_provider_new(&self->provider, config,
+                             (p2pi_provider_setup){ .node = node,
+                                                    .outbox = self->outbox,
+                                                    .is_site = self->setup.is_site,
+                                                    .role = self->given.role,
+                                                    .flips_labels = flips_labels(self),
+                                                    .dim = &node->dim });
 }
 
 static p2p_status
@@ -95,9 +90,10 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
         (self->round_skip = p2pi_round_skip_new(node, outbox)) == NULL ||
         (self->wait_clock = p2pi_wait_clock_new(node)) == NULL ||
         (self->patience = p2pi_patience_new(node)) == NULL ||
-        (self->health_record = p2pi_health_record_new(node, outbox, config, &self->loaded->problem,
-                                                      &self->loaded->validation)) == NULL ||
-        (self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, self->loaded->marks.columns)) == NULL ||
+        (self->health_record = p2pi_health_record_new(node, outbox, config, &self->provider->problem,
+                                                      &self->provider->validation)) == NULL ||
+        (self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, self->provider->marks.columns)) ==
+            NULL ||
         (node->tolerated > 0 && (self->stalls = p2pi_stalls_new(node)) == NULL) ||
         (self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept)) == NULL ||
         (needs_roster(self) && (self->roster = p2pi_roster_new(node, outbox, &node->roster)) == NULL) ||
@@ -106,7 +102,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     if (self->given.attack != NULL)
         p2pi_outbox_use_full_headers(outbox);
     st = p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id);
-    return st == P2P_OK ? p2pi_tables_resume(self->tables, self->checkpoints) : st;
+    return st == P2P_OK ? p2pi_provider_resume(self->provider, self->checkpoints) : st;
 }
 
 /* Other nodes may use the description at the same time, so this node changes a copy. */
@@ -153,8 +149,8 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
     if ((st = p2pi_arena_new(&self->node.arena)) != P2P_OK || (st = take_defaults(self, config->problem)) != P2P_OK ||
         (st = p2pi_swarm_tolerance(config->swarm, &self->node.tolerated)) != P2P_OK ||
         (st = p2pi_shortage_init(&self->shortage, &self->node)) != P2P_OK ||
-        (st = take_filter(self, config)) != P2P_OK || (st = make_tables(self, config)) != P2P_OK ||
-        (st = p2pi_fingerprint_take(&settings, &self->node, self->loaded->problem, &self->loaded->marks, 0)) !=
+        (st = take_filter(self, config)) != P2P_OK || (st = make_provider(self, config)) != P2P_OK ||
+        (st = p2pi_fingerprint_take(&settings, &self->node, self->provider->problem, &self->provider->marks, 0)) !=
             P2P_OK)
         return st;
     return make_components(self, config, &settings);
@@ -198,7 +194,7 @@ p2pi_machine_destroy(p2pi_machine **out)
     p2pi_model_sync_clear(self->model_sync);
     p2pi_means_free(self->means);
     p2pi_estimator_destroy(&self->estimate.running);
-    p2pi_tables_free(self->tables);
+    p2pi_provider_free(self->provider);
     p2pi_role_destroy(&self->given.role);
     p2pi_hostile_link_clear(&self->given.hostile);
     p2pi_arena_destroy(&self->node.arena);
@@ -215,7 +211,7 @@ p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
     p2p_status st;
 
     *limits = (p2pi_link_limits){ P2PI_OPEN_LONGEST, P2PI_OPEN_BURST, 1 };
-    if (self->loaded->problem == NULL)
+    if (self->provider->problem == NULL)
         return P2P_OK;
     if ((st = p2pi_estimating_rehearse(self)) == P2P_OK)
         *limits = (p2pi_link_limits){ p2pi_machine_longest(self), p2pi_engine_traits_of(self->engine)->messages, 0 };
@@ -226,9 +222,9 @@ p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
 p2p_status
 p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause)
 {
-    const p2p_status st = p2pi_tables_guard(self->tables, config);
+    const p2p_status st = p2pi_provider_guard(self->provider, config);
 
-    *cause = self->loaded->cause;
+    *cause = self->provider->cause;
     return st;
 }
 
@@ -254,7 +250,7 @@ p2pi_machine_health_record(p2pi_machine *self)
 p2p_view
 p2pi_machine_solution(const p2pi_machine *self)
 {
-    const p2p_local_vt *local = p2p_local_table(self->loaded->problem);
+    const p2p_local_vt *local = p2p_local_table(self->provider->problem);
     const p2p_view none = { NULL, local != NULL ? local->dim : self->node.dim, self->node.type };
 
     return isnan(self->run.began) ? none : p2pi_recording_point(self);
@@ -263,5 +259,5 @@ p2pi_machine_solution(const p2pi_machine *self)
 const p2p_data *
 p2pi_machine_data(const p2pi_machine *self)
 {
-    return self->loaded->data;
+    return self->provider->data;
 }

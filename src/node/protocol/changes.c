@@ -11,8 +11,9 @@ p2pi_changes_weights(p2pi_machine *self)
     const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
 
     if (self->node.phase == P2PI_RUNNING)
-        p2pi_engine_weigh_regulariser(self->engine,
-                                      p2pi_tables_weigh(self->tables, absences, &self->node.mean_weight));
+        p2pi_engine_weigh_regulariser(self->engine, p2pi_weights_in_reach(&self->provider->weights, &self->node,
+                                                                          self->provider->problem, absences,
+                                                                          &self->node.mean_weight));
 }
 
 void

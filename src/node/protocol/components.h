@@ -47,12 +47,12 @@
 #include "node/membership/redial.h"
 #include "node/membership/round_skip.h"
 #include "node/protocol/machine.h"
+#include "node/provider/provider.h"
 #include "node/state/checkpoints.h"
 #include "node/state/health_record.h"
 #include "node/state/patience.h"
 #include "node/state/wait_clock.h"
 #include "node/state/work_clock.h"
-#include "node/tables/tables.h"
 #include "search/estimator.h"
 
 typedef enum {
@@ -83,8 +83,7 @@ enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
 struct p2pi_machine {
     p2pi_node_state node;
     p2pi_machine_setup setup;
-    p2pi_tables *tables;
-    const p2pi_loaded *loaded; /* of the tables */
+    p2pi_provider *provider;
     p2pi_outbox *outbox;
     p2pi_inbox *inbox;
     p2pi_handshake *handshake;

@@ -46,7 +46,7 @@ lacks_record(const p2pi_machine *self)
 static const char *
 reason_to_send(const p2pi_machine *self)
 {
-    const p2pi_cause cause = lacks_record(self) ? P2PI_CAUSE_FILE : self->loaded->cause;
+    const p2pi_cause cause = lacks_record(self) ? P2PI_CAUSE_FILE : self->provider->cause;
 
     if (self->end.status != P2P_OK && cause != P2PI_NO_CAUSE)
         return p2pi_cause_text(cause);
@@ -120,7 +120,7 @@ close_down(p2pi_machine *self)
         p2pi_readmission_finish(self->readmission);
     self->node.phase = P2PI_ENDED;
     p2pi_recording_health(self);
-    p2pi_tables_end(self->tables);
+    p2pi_provider_end(self->provider);
     p2pi_role_leave(self->given.role);
 }
 
@@ -132,7 +132,7 @@ check_fit(p2pi_machine *self)
     if (isnan(self->run.began) || (self->end.reason != P2P_END_TOLERANCE && self->end.reason != P2P_END_ROUNDS))
         return;
     verdict = p2pi_machine_verdict(self);
-    p2pi_tables_check_fit(self->tables, p2pi_recording_point(self), &verdict);
+    p2pi_provider_check_fit(self->provider, p2pi_recording_point(self), &verdict);
 }
 
 static void

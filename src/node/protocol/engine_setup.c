@@ -21,7 +21,7 @@ p2pi_machine_longest(const p2pi_machine *self)
     if (self->engine == NULL)
         return SIZE_MAX;
     t = p2pi_engine_traits_of(self->engine);
-    return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared), MAX(model, self->loaded->longest));
+    return P2PI_STATE_AT + MAX(MAX(t->longest, t->shared), MAX(model, self->provider->longest));
 }
 
 /* Refuse the keys of the description that have no effect with this method. */
@@ -44,7 +44,7 @@ fit_components(p2pi_machine *self)
     const p2pi_description *v = self->node.values;
     const p2p_vec model = p2pi_engine_root_model(self->engine);
 
-    if (self->loaded->longest > 0 && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
+    if (self->provider->longest > 0 && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
         return p2p_fail(P2P_ENOTSUP, "method %s: messages of %zu bytes: expected at most %d with shard own",
                         v->method.s, p2pi_machine_longest(self), P2PI_OPEN_LONGEST);
     if (traits->messages > UINT16_MAX)
@@ -67,7 +67,7 @@ p2pi_engine_setup_discard(p2pi_machine *self)
 static size_t
 few_owners(const p2pi_machine *self, const p2pi_description *v)
 {
-    const int is_game = (p2p_problem_flags(self->loaded->problem) & P2P_PROBLEM_GAME) != 0;
+    const int is_game = (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_GAME) != 0;
 
     return is_game && !v->allows_own_entries && self->given.filter.size == 0 ? 2 * (size_t)v->tolerate : 0;
 }
@@ -77,14 +77,14 @@ static p2p_status
 configure(const p2pi_machine *self, const p2pi_description *v, const double *constants,
           char compressor[P2PI_SPEC_MAX], p2pi_engine_config *out)
 {
-    const p2p_status st = p2pi_granular_compressor(v, self->loaded->problem, compressor);
+    const p2p_status st = p2pi_granular_compressor(v, self->provider->problem, compressor);
 
     *out = (p2pi_engine_config){
         .rank = self->node.rank,
         .seed = (uint64_t)v->seed,
         .topology = self->node.layout->topology,
         .figures = &self->node.layout->figures,
-        .problem = self->loaded->problem,
+        .problem = self->provider->problem,
         .table = p2pi_method_row(&v->method),
         .method = v->method.s,
         .compressor = compressor,
@@ -93,9 +93,9 @@ configure(const p2pi_machine *self, const p2pi_description *v, const double *con
         .batch = { (size_t)v->batch, (int)v->shuffle },
         .smoothness = constants[P2PI_AGREED_UNKNOWN] > P2PI_ESTIMATED ? 0 : constants[P2PI_AGREED_L],
         .convexity = -constants[P2PI_AGREED_MU],
-        .weights = self->loaded->weights.by_rule ? self->loaded->weights.of : NULL,
+        .weights = self->provider->weights.by_rule ? self->provider->weights.of : NULL,
         .few_owners = few_owners(self, v),
-        .gradient_factor = self->loaded->weights.factor,
+        .gradient_factor = self->provider->weights.factor,
         .start = p2pi_start_model_get(self),
         .gradient = self->setup.gradient,
         .timed = self->gauges != NULL,
@@ -117,7 +117,7 @@ make_engine(const p2pi_machine *self, const p2pi_description *v, const double *c
 {
     char compressor[P2PI_SPEC_MAX], method[P2PI_SPEC_MAX];
     p2pi_engine_config config;
-    p2p_status st = p2pi_tolerate_protects(v, self->node.layout->topology, self->loaded->problem);
+    p2p_status st = p2pi_tolerate_protects(v, self->node.layout->topology, self->provider->problem);
 
     if (st != P2P_OK || (st = configure(self, v, constants, compressor, &config)) != P2P_OK)
         return st;
@@ -153,7 +153,7 @@ refuse_method(p2pi_machine *self, const double *constants)
 
     memcpy(trial.constants, constants, P2PI_AGREED_FACTORS * sizeof *constants);
     p2pi_engine_destroy(&self->engine);
-    p2pi_advise(self->node.swarm, p2pi_method_row(&self->node.values->method), self->loaded->problem, accepts,
+    p2pi_advise(self->node.swarm, p2pi_method_row(&self->node.values->method), self->provider->problem, accepts,
                 &trial);
     return p2pi_swarm_blame(self->node.swarm, "method", P2P_ENOTSUP);
 }

@@ -22,14 +22,14 @@ make_test_engine(p2pi_machine *self, double smoothness, double convexity)
     void *zeros;
     p2p_status st;
 
-    if (self->setup.start.data != NULL || p2pi_problem_is_built_in(self->loaded->problem))
+    if (self->setup.start.data != NULL || p2pi_problem_is_built_in(self->provider->problem))
         return p2pi_engine_setup_try(self, smoothness, convexity);
     if ((zeros = calloc(self->node.dim, p2p_dtype_size(self->node.type))) == NULL)
         return p2p_fail(P2P_ENOMEM, "node %u: no memory for %zu entries", self->node.rank, self->node.dim);
     self->setup.start = (p2p_vec){ zeros, self->node.dim, self->node.type };
-    self->loaded->problem->muted = 1;
+    self->provider->problem->muted = 1;
     st = p2pi_engine_setup_try(self, smoothness, convexity);
-    self->loaded->problem->muted = 0;
+    self->provider->problem->muted = 0;
     self->setup.start.data = NULL;
     free(zeros);
     return st;
@@ -42,7 +42,8 @@ estimable(const p2pi_machine *self, double smoothness, double convexity)
     const p2p_method *method = p2pi_method_row(&self->node.values->method);
     const int has_mu = method->entry.options != NULL && p2pi_option_find(method->entry.options, p2pi_span_of("mu"));
 
-    if ((p2p_problem_flags(self->loaded->problem) & (P2P_PROBLEM_ZERO | P2P_PROBLEM_NETWORK | P2P_PROBLEM_UPDATES)) ||
+    if ((p2p_problem_flags(self->provider->problem) &
+         (P2P_PROBLEM_ZERO | P2P_PROBLEM_NETWORK | P2P_PROBLEM_UPDATES)) ||
         (method->traits & P2P_METHOD_LOCAL))
         return 0;
     return (smoothness > 0 ? 0u : SMOOTHNESS) | (convexity > 0 || !has_mu ? 0u : CONVEXITY);
@@ -53,7 +54,7 @@ p2p_status
 p2pi_estimating_rehearse(p2pi_machine *self)
 {
     double L, mu;
-    p2p_status st = p2p_problem_constants(self->loaded->problem, &L, &mu);
+    p2p_status st = p2p_problem_constants(self->provider->problem, &L, &mu);
     const unsigned allowed = st == P2P_OK ? estimable(self, L, mu) : 0;
 
     for (unsigned guessed = 0; guessed <= allowed && (guessed == 0 ? st == P2P_OK : st == P2P_EINVAL); guessed++) {
@@ -74,7 +75,7 @@ find_wanted(p2pi_machine *self)
 {
     double L, mu;
 
-    if (!self->estimate.is_rehearsed && p2p_problem_constants(self->loaded->problem, &L, &mu) == P2P_OK &&
+    if (!self->estimate.is_rehearsed && p2p_problem_constants(self->provider->problem, &L, &mu) == P2P_OK &&
         estimable(self, L, mu) != 0) {
         p2pi_estimating_rehearse(self);
         p2pi_engine_setup_discard(self);
@@ -98,7 +99,7 @@ begin(p2pi_machine *self)
     p2p_status st;
 
     if ((st = p2pi_start_model_store(self)) != P2P_OK ||
-        (st = p2pi_estimator_new(&self->estimate.running, self->loaded->problem,
+        (st = p2pi_estimator_new(&self->estimate.running, self->provider->problem,
                                  p2pi_model_transfer_start(self->model_transfer, 1))) != P2P_OK ||
         p2pi_has_own_loop(self))
         return st;
@@ -130,7 +131,7 @@ p2pi_estimating_ask(p2pi_machine *self)
     const p2p_layer *layers;
 
     self->run.point = p2pi_estimator_point(self->estimate.running, &self->run.draw);
-    p2p_problem_layers(self->loaded->problem, &self->estimate.awaited, &layers);
+    p2p_problem_layers(self->provider->problem, &self->estimate.awaited, &layers);
 }
 
 /* The points have overwritten x_0 of the own loop, and the last one has restored it. */

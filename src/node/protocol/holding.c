@@ -13,7 +13,7 @@ static uint32_t
 rounds_to_hold(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const int noisy = node->values->batch > 0 || (p2p_problem_flags(self->loaded->problem) & P2P_PROBLEM_UPDATES);
+    const int noisy = node->values->batch > 0 || (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_UPDATES);
     const double half = fmax(0, (double)node->values->rounds - node->round) / 2;
 
     return (uint32_t)fmin(fmin(node->round, half), noisy ? NOISY_ROUNDS : INFINITY);

@@ -115,7 +115,7 @@ refuse_start(p2pi_machine *self, const p2pi_node_message *message)
 static p2pi_change
 take_columns(p2pi_machine *self, p2pi_node_message *message)
 {
-    const p2pi_change change = p2pi_tables_take(self->tables, message);
+    const p2pi_change change = p2pi_provider_take(self->provider, message);
 
     if (change == P2PI_EXPELLED && self->node.phase < P2PI_RUNNING && p2pi_doubted(&self->node) == 0)
         return refuse_start(self, message);

@@ -12,7 +12,7 @@
 static unsigned
 problem_flags(const p2pi_machine *self)
 {
-    return p2p_problem_flags(self->loaded->problem);
+    return p2p_problem_flags(self->provider->problem);
 }
 
 static int
@@ -99,7 +99,7 @@ p2pi_verdict_prepare(p2pi_machine *self)
         set_limit(self, p2pi_checked_rounds(self->node.values));
         flags |= P2PI_CHECKS_GIVE_UP;
     }
-    self->optimality = p2pi_optimality_new(&self->node, self->outbox, self->loaded->problem, flags);
+    self->optimality = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, flags);
     return self->optimality != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }
 
@@ -143,7 +143,7 @@ p2pi_verdict_asks(p2pi_machine *self, p2p_status *status)
         !p2pi_optimality_need(self->optimality, &self->run.point, status))
         return 0;
     self->run.draw = self->node.round;
-    self->rule.awaited = self->loaded->problem->layer_count;
+    self->rule.awaited = self->provider->problem->layer_count;
     return 1;
 }
 
@@ -251,7 +251,7 @@ static double
 own_value(const p2pi_machine *self)
 {
     const p2p_view x = p2pi_engine_iterate(self->engine);
-    p2p_problem *problem = self->loaded->problem;
+    p2p_problem *problem = self->provider->problem;
     double f, psi;
 
     if ((problem->flags & P2P_PROBLEM_GAME) || p2p_problem_value(problem, x, NULL, 0, &f) != P2P_OK ||
@@ -315,7 +315,7 @@ p2p_verdict
 p2pi_machine_verdict(const p2pi_machine *self)
 {
     const p2pi_findings found = p2pi_verdict_of(self).found;
-    const p2p_problem *problem = self->loaded->problem;
+    const p2p_problem *problem = self->provider->problem;
     const double tolerance = self->node.values->tolerance;
     p2p_verdict v = { outcome_of(self),
                       (p2p_measure)found.measure,

@@ -26,8 +26,8 @@ p2pi_recording_point(const p2pi_machine *self)
     if (self->end.reason == P2P_END_TOLERANCE ||
         (self->end.reason == P2P_END_ROUNDS && p2pi_verdict_of(self).end == P2P_END_ROUNDS))
         return p2pi_verdict_of(self).point;
-    return (p2p_local_table(self->loaded->problem) != NULL ? p2pi_engine_personal
-                                                           : p2pi_engine_iterate)(self->engine);
+    return (p2p_local_table(self->provider->problem) != NULL ? p2pi_engine_personal
+                                                             : p2pi_engine_iterate)(self->engine);
 }
 
 /*
@@ -55,7 +55,7 @@ depends_on_edges(const p2pi_machine *self)
 {
     return self->end.reason != P2P_END_TOLERANCE &&
            (p2pi_engine_traits_of(self->engine)->needs_edges || self->node.tolerated > 0 ||
-            (p2p_problem_flags(self->loaded->problem) & P2P_PROBLEM_ZERO));
+            (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_ZERO));
 }
 
 /* A program may read only the log. */
@@ -239,7 +239,7 @@ list_check(p2pi_machine *self, p2pi_checkpoints *list)
     size_t bytes;
     void *state;
 
-    if (check == NULL && (check = p2pi_optimality_new(&self->node, self->outbox, self->loaded->problem, 0)) == NULL)
+    if (check == NULL && (check = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, 0)) == NULL)
         return P2P_ENOMEM;
     state = p2pi_optimality_memory(check, &bytes);
     return p2pi_checkpoints_add(list, check_name, state, bytes);
@@ -272,7 +272,7 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
     list_kept(self, list);
     if (self->optimality != NULL)
         list_check(self, list);
-    p2pi_tables_list(self->tables, list, 0);
+    p2pi_provider_list(self->provider, list, 0);
 }
 
 /* A finished run keeps its last checkpoint, so that each restart repeats the same check. */
@@ -299,7 +299,7 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is partly done", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
         return P2P_ENOMEM;
-    p2pi_tables_bind(self->tables, self->exports); /* it has no files to refuse */
+    p2pi_provider_bind(self->provider, self->exports); /* it has no files to refuse */
     list_all(self, self->exports, &traffic);
     return p2pi_checkpoints_write(self->exports, path);
 }
@@ -314,7 +314,7 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
         return st;
     list_state(self, self->checkpoints, &self->resumed.traffic);
     list_kept(self, self->checkpoints);
-    p2pi_tables_list(self->tables, self->checkpoints, round);
+    p2pi_provider_list(self->provider, self->checkpoints, round);
     if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) > 0)
         st = list_check(self, self->checkpoints);
     if (st != P2P_OK || (st = p2pi_checkpoints_load(self->checkpoints, round)) != P2P_OK) {

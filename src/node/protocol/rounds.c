@@ -28,7 +28,7 @@ log_warning(p2pi_machine *self, int level)
 static void
 log_granularity(const p2pi_machine *self, int level)
 {
-    const char *why = p2pi_granularity_idle(self->node.values, self->loaded->problem);
+    const char *why = p2pi_granularity_idle(self->node.values, self->provider->problem);
 
     if (why != NULL)
         p2pi_node_log(&self->node, level, "granularity %s has no effect, because %s",

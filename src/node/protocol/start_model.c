@@ -1,7 +1,6 @@
 #include "node/protocol/start_model.h"
 
 #include "base/fail.h"
-#include "model/model_point.h"
 #include "node/agreement/tree_reduce.h"
 #include "node/protocol/ending.h"
 #include "problem/problems.h"
@@ -11,24 +10,6 @@ int
 p2pi_start_model_is_own(const p2pi_machine *self)
 {
     return (p2pi_method_row(&self->node.values->method)->traits & P2P_METHOD_CONSENSUS) != 0;
-}
-
-/* A new generation must not fail because its new site has changed the problem, such as the columns of rvfl. */
-static p2p_status
-take_trained(p2pi_machine *self, p2p_vec x)
-{
-    const p2pi_node_state *node = &self->node;
-    p2p_problem *problem = self->loaded->problem;
-    size_t matched;
-    const p2p_status st = p2pi_model_point(node->start, problem, x, &matched);
-
-    if (st == P2P_OK)
-        p2pi_node_log(node, 2, "the model to start from has %zu of the %zu features", matched,
-                      p2p_data_schema(problem->data)->features);
-    if (st != P2P_EINVAL || node->values->previous.s[0] == '\0')
-        return st;
-    p2pi_node_log(node, 1, "%s; the node starts without it", p2p_last_error());
-    return p2p_problem_start(problem, x);
 }
 
 /* x_0 is stored, because the callback of a program may return another one at each call. */
@@ -45,14 +26,15 @@ p2pi_start_model_store(p2pi_machine *self)
     }
     if ((x = p2pi_model_transfer_own(self->model_transfer)).data == NULL)
         return p2pi_fail_memory("node", x.dim * p2p_dtype_size(x.type));
-    return self->node.start != NULL ? take_trained(self, x) : p2p_problem_start(self->loaded->problem, x);
+    return self->node.start != NULL ? p2pi_provider_trained_point(self->provider, x)
+                                    : p2p_problem_start(self->provider->problem, x);
 }
 
 /* A built-in problem has the same x_0 at all nodes, unless a trained model gives it. */
 static int
 may_differ(const p2pi_machine *self)
 {
-    return self->loaded->problem->vt == NULL || self->setup.start.data != NULL || self->node.start != NULL;
+    return self->provider->problem->vt == NULL || self->setup.start.data != NULL || self->node.start != NULL;
 }
 
 /* With Byzantine nodes, digests prove nothing. A node then asks for a median by a digest without its negative. */

@@ -23,13 +23,13 @@ static const double stable_excess = 1.5; /* factor by which the L of a node may 
 static p2p_status
 curvature_of(const p2pi_machine *self, double *smoothness, double *convexity)
 {
-    p2p_status st = p2p_problem_constants(self->loaded->problem, smoothness, convexity);
+    p2p_status st = p2p_problem_constants(self->provider->problem, smoothness, convexity);
 
     if (st != P2P_OK)
         return st;
-    st = p2pi_problem_batch_smoothness(self->loaded->problem, (size_t)self->node.values->batch, smoothness);
-    *smoothness *= self->loaded->weights.factor;
-    *convexity *= self->loaded->weights.factor;
+    st = p2pi_problem_batch_smoothness(self->provider->problem, (size_t)self->node.values->batch, smoothness);
+    *smoothness *= self->provider->weights.factor;
+    *convexity *= self->provider->weights.factor;
     return st;
 }
 
@@ -38,13 +38,14 @@ static p2p_status
 own_constants(p2pi_machine *self, p2pi_numbers *out)
 {
     double smoothness = 0, convexity = 0, unknown;
-    p2p_status st = p2pi_tables_bind(self->tables, self->checkpoints);
+    p2p_status st = p2pi_provider_bind(self->provider, self->checkpoints);
 
     if (st == P2P_OK)
         st = curvature_of(self, &smoothness, &convexity);
     unknown = p2pi_estimating_fill(self, &smoothness, &convexity);
     *out = (p2pi_numbers){ P2PI_AGREED_DIGEST, { smoothness, -convexity, unknown } };
-    out->values[P2PI_AGREED_DIAGONAL] = self->loaded->weights.factor * p2pi_problem_diagonal(self->loaded->problem);
+    out->values[P2PI_AGREED_DIAGONAL] =
+        self->provider->weights.factor * p2pi_problem_diagonal(self->provider->problem);
     out->values[P2PI_AGREED_RUN] = self->node.run.number;
     if (st == P2P_OK && (!isfinite(smoothness) || !isfinite(convexity)))
         return p2p_fail(P2P_EDIVERGED, "node %u: the problem's constants are L = %g, mu = %g", self->node.rank,
@@ -301,7 +302,7 @@ join(p2pi_machine *self)
 static int
 has_final_problem(p2pi_machine *self)
 {
-    return self->loaded->problem != NULL && p2pi_estimating_advance(self);
+    return self->provider->problem != NULL && p2pi_estimating_advance(self);
 }
 
 /* A node can rejoin a swarm that has removed a member. If no neighbour is in its rounds, it would wait in vain. */
@@ -364,8 +365,8 @@ p2pi_starting_advance(p2pi_machine *self, int report)
     if (self->roster != NULL && self->node.phase < P2PI_JOINING && self->join_from == P2PI_NOBODY)
         advance_roster(self);
     /* The test of the handshakes starts their time limit, so it is made only if the tables need it. */
-    p2pi_ending_ok(self, p2pi_tables_advance(self->tables, self->loaded->problem == NULL &&
-                                                               p2pi_handshake_complete(self->handshake)));
+    p2pi_ending_ok(self, p2pi_provider_advance(self->provider, self->provider->problem == NULL &&
+                                                                   p2pi_handshake_complete(self->handshake)));
     if (self->node.phase == P2PI_OPENING)
         p2pi_ending_ok(self, leave_opening(self));
     else if (self->node.phase == P2PI_AGREEING && report)

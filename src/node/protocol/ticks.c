@@ -28,7 +28,7 @@ complete_hello(p2pi_machine *self)
 
     if (!p2pi_handshake_has_draft(self->handshake))
         return P2P_OK;
-    if ((st = p2pi_fingerprint_take(&settings, &self->node, self->loaded->problem, &self->loaded->marks, 1)) !=
+    if ((st = p2pi_fingerprint_take(&settings, &self->node, self->provider->problem, &self->provider->marks, 1)) !=
         P2P_OK)
         return st;
     self->node.fingerprint = settings.fingerprint;
@@ -42,7 +42,7 @@ p2pi_machine_start(p2pi_machine *self, double now)
     self->node.now = self->clock.started = self->clock.due = now;
     if (!p2pi_ending_ok(self, complete_hello(self)))
         return;
-    p2pi_tables_start(self->tables);
+    p2pi_provider_start(self->provider);
     if (p2pi_role_wants_optimum(self->given.role) && self->given.role->optimum.data == NULL)
         p2pi_node_log(&self->node, 2, "%s: this node cannot compute the honest optimum, so 0 stands in for it",
                       self->given.role->name);

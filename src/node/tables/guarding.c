@@ -1,5 +1,5 @@
 /* Applies the limits, the consent and the sent log of a site to its own table (src/privacy). */
-#include "node/tables/tables_state.h"
+#include "node/tables/tables.h"
 #include "privacy/disclosure.h"
 #include "privacy/site_consent.h"
 #include "problem/built_in.h"
@@ -12,7 +12,7 @@ p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, p2p_status
     p2pi_breach found;
     p2p_status st;
 
-    if ((st = p2pi_site_limits_read(&self->site.limits, config, self->setup.is_site)) != P2P_OK)
+    if ((st = p2pi_site_limits_read(&self->site.limits, config, self->provider->setup.is_site)) != P2P_OK)
         return st;
     p2pi_site_limits_apply(&self->site.limits, config->swarm, self->scan, &found);
     if ((*breach = found.error.status) != P2P_OK) {
@@ -34,7 +34,7 @@ open_sent_log(p2pi_tables *self, const p2p_node_config *config, const p2pi_site 
         st = p2pi_sent_log_open(&self->site.sent, config->sent_log, config->swarm, config->rank, text);
     free(text);
     if (st == P2P_OK)
-        p2pi_outbox_record(self->outbox, p2pi_sent_log_note, self->site.sent);
+        p2pi_outbox_record(self->provider->setup.outbox, p2pi_sent_log_note, self->site.sent);
     return st;
 }
 
@@ -42,14 +42,15 @@ open_sent_log(p2pi_tables *self, const p2p_node_config *config, const p2pi_site 
 static int
 has_own_table(const p2pi_tables *self)
 {
-    const p2p_problem *problem = self->loaded.problem;
+    const p2p_problem *problem = self->provider->problem;
 
     return self->scan != NULL || (problem != NULL && problem->data != NULL && problem->data->own);
 }
 
 p2p_status
-p2pi_tables_guard(p2pi_tables *self, const p2p_node_config *config)
+p2pi_guarding_begin(p2pi_provider *provider, const p2p_node_config *config)
 {
+    p2pi_tables *self = provider->state;
     p2pi_site site = { config->swarm, config->rank, &self->site.limits, self->scan, NULL, NULL };
     p2pi_consent consent;
     p2p_status st;
@@ -58,7 +59,7 @@ p2pi_tables_guard(p2pi_tables *self, const p2p_node_config *config)
         return P2P_OK;
     p2pi_consent_find(&consent, &site);
     if ((st = p2pi_consent_check(&consent, config)) != P2P_OK) {
-        self->loaded.cause = P2PI_CAUSE_CONSENT;
+        self->provider->cause = P2PI_CAUSE_CONSENT;
         return st;
     }
     if (consent.why[0] != '\0' && (self->site.agreed = p2pi_arena_text(self->node->arena, consent.why)) == NULL)
@@ -74,7 +75,9 @@ p2pi_guarding_report(const p2pi_tables *self)
 }
 
 void
-p2pi_tables_end(p2pi_tables *self)
+p2pi_guarding_end(p2pi_provider *provider)
 {
+    p2pi_tables *self = provider->state;
+
     p2pi_sent_log_sum_up(self->site.sent);
 }

@@ -4,7 +4,7 @@
 #include "data/data_read.h"
 #include "data/data_summary.h"
 #include "data/empty_columns.h"
-#include "node/tables/tables_state.h"
+#include "node/tables/tables.h"
 #include "problem/built_in.h"
 
 #include <math.h>
@@ -15,19 +15,6 @@
 static const double farewell = 10;
 /* Seconds for which a site forwards the differences of the columns, after the problem has refused the pooled rows. */
 static const double flooding = 2;
-
-static p2p_status
-use_problem(p2pi_tables *self, p2p_problem *problem)
-{
-    const p2pi_node_state *node = self->node;
-
-    self->loaded.problem = problem;
-    *self->setup.dim = p2p_problem_dim(problem);
-    if (p2p_problem_type(problem) != node->type)
-        return p2p_fail(P2P_EINVAL, "node %u: the problem has %s vectors, the swarm's dtype is %s", node->rank,
-                        p2p_dtype_name(p2p_problem_type(problem)), p2p_dtype_name(node->type));
-    return p2pi_weights_find(self);
-}
 
 /* Keep the last error for end_if_due. */
 static p2p_status
@@ -45,11 +32,12 @@ make_problem(p2pi_tables *self)
     const p2pi_node_state *node = self->node;
     p2p_status st;
 
-    if (self->setup.flips_labels && (st = p2pi_data_flip_labels(self->loaded.data)) != P2P_OK)
+    if (self->provider->setup.flips_labels && (st = p2pi_data_flip_labels(self->provider->data)) != P2P_OK)
         return st;
-    st = p2p_problem_new(&self->own_problem, node->values->problem.s, self->loaded.data, node->type, node->rank,
+    st = p2p_problem_new(&self->own_problem, node->values->problem.s, self->provider->data, node->type, node->rank,
                          p2p_swarm_size(node->swarm), (uint64_t)node->values->seed);
-    return st == P2P_OK ? use_problem(self, self->own_problem) : p2pi_swarm_blame(node->swarm, "problem", st);
+    return st == P2P_OK ? p2pi_provider_use(self->provider, self->own_problem)
+                        : p2pi_swarm_blame(node->swarm, "problem", st);
 }
 
 /* Other errors of the scan quote cells. They stay at the site, and the other sites wait for its restart. */
@@ -88,7 +76,7 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
     if (!rule.own && (st = p2pi_site_limits_refuse_idle(config)) != P2P_OK)
         return st;
     if (!rule.own || !can_use_own_table(problem))
-        return p2p_data_read(&self->loaded.data, v->data.s, &shard);
+        return p2p_data_read(&self->provider->data, v->data.s, &shard);
     if ((st = p2pi_own_table_scan(&self->scan, node->swarm, node->rank, &rule)) != P2P_OK)
         return st == P2P_EPARSE ? find_empty_column(self, st) : st;
     if ((st = p2pi_guarding_table(self, config, &breach)) != P2P_OK)
@@ -100,16 +88,16 @@ p2p_status
 p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config)
 {
     const p2pi_node_state *node = self->node;
-    p2p_problem *problem = config->problem;
-    const int reads = problem == NULL && node->values->data.s[0] != '\0';
+    const p2pi_provider_setup *setup = &self->provider->setup;
+    const bool reads = node->values->data.s[0] != '\0';
     p2p_status st;
 
-    if (self->setup.flips_labels && !reads)
-        return p2p_fail(P2P_ENOTSUP, "%s: node %u has no data with labels", self->setup.attack, node->rank);
+    if (config->problem != NULL)
+        return p2pi_provider_use_given(self->provider, config);
+    if (setup->flips_labels && !reads)
+        return p2p_fail(P2P_ENOTSUP, "%s: node %u has no data with labels", setup->role->name, node->rank);
     if (!reads && (st = p2pi_site_limits_refuse_idle(config)) != P2P_OK)
         return st;
-    if (problem != NULL)
-        return use_problem(self, problem);
     if (!reads && (node->values->shard.traits & P2P_SPEC_NEEDS_DATA))
         return p2pi_swarm_blame(node->swarm, "shard",
                                 p2p_fail(P2P_EINVAL, "shard %s: needs data", node->values->shard.s));
@@ -121,14 +109,14 @@ p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config)
 static void
 report_problem(const p2pi_tables *self)
 {
-    const p2p_problem *problem = self->loaded.problem;
+    const p2p_problem *problem = self->provider->problem;
 
-    p2pi_weights_report(self);
+    p2pi_weights_report(&self->provider->weights, self->node, problem);
     if (problem == NULL || problem->data == NULL || !problem->data->whole->is_user_table)
         return;
     if (problem->notice != NULL)
         p2pi_node_log(self->node, 2, "%s", problem->notice);
-    if (problem->lacks_total && self->loaded.weights.of == NULL)
+    if (problem->lacks_total && self->provider->weights.of == NULL)
         p2pi_node_log(
             self->node, 1,
             "each site has the same weight, whatever its number of rows, because the total is not known: "
@@ -138,7 +126,7 @@ report_problem(const p2pi_tables *self)
 static void
 report_table(const p2pi_tables *self)
 {
-    const p2p_data *data = self->loaded.data;
+    const p2p_data *data = self->provider->data;
     const int has_labels = !(self->node->values->problem.traits & P2P_SPEC_VALUES);
     p2pi_interpretation read;
 
@@ -156,8 +144,10 @@ report_table(const p2pi_tables *self)
 }
 
 void
-p2pi_tables_start(p2pi_tables *self)
+p2pi_loading_start(p2pi_provider *provider)
 {
+    p2pi_tables *self = provider->state;
+
     self->started = self->node->now;
     report_table(self);
     p2pi_guarding_report(self);
@@ -186,7 +176,7 @@ log_differences(p2pi_tables *self)
 
     for (size_t i = 0; i < all->count; i++)
         if (p2pi_differences_add(self->logged, all->of[i]) &&
-            p2pi_differences_explain(all, i, &self->loaded.data->schema, text))
+            p2pi_differences_explain(all, i, &self->provider->data->schema, text))
             p2pi_node_log(self->node, 1, "%s", text);
 }
 
@@ -201,12 +191,12 @@ read_table(p2pi_tables *self)
 
     if ((st = p2pi_partition_check(node->values->shard.s, &rule)) != P2P_OK)
         return st;
-    st = p2pi_site_read(&self->loaded.data, self->scan, pooled, &rule);
+    st = p2pi_site_read(&self->provider->data, self->scan, pooled, &rule);
     if (st != P2P_OK) {
-        self->loaded.cause = P2PI_CAUSE_CONTENT; /* the error quotes cells */
+        self->provider->cause = P2PI_CAUSE_CONTENT; /* the error quotes cells */
         return st;
     }
-    data = self->loaded.data;
+    data = self->provider->data;
     if (node->tolerated > 0)
         p2pi_node_log(node, 2, "the sites have agreed on their columns: %zu features, with robust means and scaling",
                       data->schema.features);
@@ -224,7 +214,7 @@ read_table(p2pi_tables *self)
         return P2P_ENOMEM;
     log_differences(self);
     if ((st = make_problem(self)) != P2P_OK) {
-        return self->loaded.problem == NULL ? defer(self, st) : st;
+        return self->provider->problem == NULL ? defer(self, st) : st;
     }
     report_problem(self);
     return P2P_OK;
@@ -250,7 +240,7 @@ refuse_problem(const p2pi_tables *self)
 
     for (size_t i = 0; i < all->count && all->of[i].column == 0; i++)
         if ((all->of[i].kind == P2PI_DIFFERS_CASE || all->of[i].kind == P2PI_DIFFERS_LEVELS) &&
-            p2pi_differences_explain(all, i, &self->loaded.data->schema, text))
+            p2pi_differences_explain(all, i, &self->provider->data->schema, text))
             return p2p_fail(self->refusal.status,
                             "node %u: the labels do not fit the problem: expected the same spelling at all sites; %s",
                             self->node->rank, text);
@@ -272,8 +262,9 @@ end_if_due(const p2pi_tables *self, int is_greeted)
 
 /* The sums are added after all handshakes, so that the reason of a refusal reaches every neighbour. */
 p2p_status
-p2pi_tables_advance(p2pi_tables *self, int is_greeted)
+p2pi_loading_advance(p2pi_provider *provider, bool is_greeted)
 {
+    p2pi_tables *self = provider->state;
     const p2pi_scan *scan = self->scan;
     p2p_status st;
 

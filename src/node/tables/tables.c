@@ -1,8 +1,13 @@
+#include "node/tables/tables.h"
 #include "base/fail.h"
 #include "data/dataset.h"
+#include "data/partition.h"
+#include "model/model_point.h"
+#include "node/tables/honest_optimum.h"
 #include "node/tables/rows_digest.h"
-#include "node/tables/tables_state.h"
 #include "problem/built_in.h"
+#include "study/study_plan.h"
+#include "swarm/catalogue.h"
 
 #include <p2popt/unstable/statistics.h>
 #include <stdlib.h>
@@ -11,10 +16,10 @@
 static p2p_status
 find_marks(p2pi_tables *self)
 {
-    const p2p_data *data = self->loaded.problem->data;
-    p2pi_data_marks *marks = &self->loaded.marks;
+    const p2p_data *data = self->provider->problem->data;
+    p2pi_data_marks *marks = &self->provider->marks;
 
-    marks->digest = self->loaded.data != NULL ? self->loaded.data->whole->digest : 0;
+    marks->digest = self->provider->data != NULL ? self->provider->data->whole->digest : 0;
     if (data == NULL || !data->own || data->schema.label.name == NULL || data->whole->read.names_are_cells)
         return P2P_OK;
     marks->column_count = data->schema.column_count + 1;
@@ -29,62 +34,78 @@ find_marks(p2pi_tables *self)
 static p2p_status
 begin_pooling(p2pi_tables *self, const p2p_identity *identity)
 {
-    self->loaded.longest = P2PI_COLUMN_STATISTICS_BYTES;
-    return p2pi_column_statistics_new(&self->column_statistics, self->node, self->outbox, identity);
+    self->provider->longest = P2PI_COLUMN_STATISTICS_BYTES;
+    return p2pi_column_statistics_new(&self->column_statistics, self->node, self->provider->setup.outbox, identity);
 }
 
-p2p_status
-p2pi_tables_new(p2pi_tables **out, const p2pi_node_state *node, p2pi_outbox *outbox, const p2p_node_config *config,
-                p2pi_tables_setup setup)
+static p2p_status
+open_tables(p2pi_provider *provider, const p2p_node_config *config)
 {
-    p2pi_tables *self = *out = p2pi_arena_take(node->arena, sizeof *self);
+    p2pi_role *role = provider->setup.role;
+    p2pi_tables *self = p2pi_arena_take(provider->setup.node->arena, sizeof *self);
     p2p_status st;
 
     if (self == NULL)
         return P2P_ENOMEM;
-    *self = (p2pi_tables){
-        .node = node, .outbox = outbox, .setup = setup, .loaded = { .validation = config->validation }
-    };
-    if (node->swarm->study != NULL)
-        return p2p_fail(P2P_EINVAL, "the swarm has a study: expected p2p_study_node_new, or a site of the tool");
+    *self = (p2pi_tables){ .provider = provider, .node = provider->setup.node };
+    provider->state = self;
+    if (role != NULL && p2pi_role_wants_optimum(role) && config->problem == NULL)
+        p2pi_role_find_optimum(role, config->swarm);
     if ((st = p2pi_loading_begin(self, config)) != P2P_OK)
         return st;
-    return self->loaded.problem != NULL ? find_marks(self) : begin_pooling(self, config->identity);
+    return self->provider->problem != NULL ? find_marks(self) : begin_pooling(self, config->identity);
 }
 
-void
-p2pi_tables_free(p2pi_tables *self)
+static void
+free_tables(p2pi_provider *provider)
 {
+    p2pi_tables *self = provider->state;
+
     if (self == NULL)
         return;
     p2pi_sent_log_close(&self->site.sent);
     p2p_problem_destroy(&self->own_problem);
     p2pi_column_statistics_free(self->column_statistics);
     p2pi_scan_destroy(&self->scan);
-    p2p_data_destroy(&self->loaded.data);
+    p2p_data_destroy(&self->provider->data);
 }
 
-const p2pi_loaded *
-p2pi_tables_loaded(const p2pi_tables *self)
+static p2pi_change
+take_columns(p2pi_provider *provider, const p2pi_node_message *message)
 {
-    return &self->loaded;
-}
+    p2pi_tables *self = provider->state;
 
-p2pi_change
-p2pi_tables_take(p2pi_tables *self, const p2pi_node_message *message)
-{
     if (self->column_statistics == NULL)
         return P2PI_NO_CHANGE;
     return p2pi_column_statistics_take(self->column_statistics, message);
+}
+
+/* A new generation must not fail because its new site has changed the problem, such as the columns of rvfl. */
+static p2p_status
+trained_point(p2pi_provider *provider, p2p_vec x)
+{
+    const p2pi_node_state *node = provider->setup.node;
+    p2p_problem *problem = provider->problem;
+    size_t matched;
+    const p2p_status st = p2pi_model_point(node->start, problem, x, &matched);
+
+    if (st == P2P_OK)
+        p2pi_node_log(node, 2, "the model to start from has %zu of the %zu features", matched,
+                      p2p_data_schema(problem->data)->features);
+    if (st != P2P_EINVAL || node->values->previous.s[0] == '\0')
+        return st;
+    p2pi_node_log(node, 1, "%s; the node starts without it", p2p_last_error());
+    return p2p_problem_start(problem, x);
 }
 
 /* ---- checkpoints */
 
 static const char columns_name[] = "sums of the columns";
 
-p2p_status
-p2pi_tables_resume(p2pi_tables *self, const p2pi_checkpoints *checkpoints)
+static p2p_status
+resume(p2pi_provider *provider, const p2pi_checkpoints *checkpoints)
 {
+    p2pi_tables *self = provider->state;
     const size_t len = p2pi_checkpoints_extract(checkpoints, columns_name, NULL, 0);
     uint8_t *bytes;
     p2p_status st;
@@ -99,20 +120,23 @@ p2pi_tables_resume(p2pi_tables *self, const p2pi_checkpoints *checkpoints)
     return st;
 }
 
-p2p_status
-p2pi_tables_bind(p2pi_tables *self, p2pi_checkpoints *checkpoints)
+static p2p_status
+bind_rows(p2pi_provider *provider, p2pi_checkpoints *checkpoints)
 {
-    if (checkpoints == NULL || (!self->has_digest && self->loaded.problem->data == NULL))
+    p2pi_tables *self = provider->state;
+
+    if (checkpoints == NULL || (!self->has_digest && self->provider->problem->data == NULL))
         return P2P_OK;
     if (!self->has_digest)
-        self->digest = p2pi_rows_digest_of(self->loaded.problem->data);
+        self->digest = p2pi_rows_digest_of(self->provider->problem->data);
     self->has_digest = 1;
     return p2pi_checkpoints_bind(checkpoints, &self->digest);
 }
 
-void
-p2pi_tables_list(p2pi_tables *self, p2pi_checkpoints *checkpoints, uint32_t round)
+static void
+list_columns(p2pi_provider *provider, p2pi_checkpoints *checkpoints, uint32_t round)
 {
+    p2pi_tables *self = provider->state;
     void *bytes = NULL;
     size_t len;
 
@@ -125,12 +149,37 @@ p2pi_tables_list(p2pi_tables *self, p2pi_checkpoints *checkpoints, uint32_t roun
     p2pi_checkpoints_add(checkpoints, columns_name, bytes, len);
 }
 
-void
-p2pi_tables_check_fit(const p2pi_tables *self, p2p_view x, const p2p_verdict *verdict)
+static void
+check_fit(p2pi_provider *provider, p2p_view x, const p2p_verdict *verdict)
 {
+    p2pi_tables *self = provider->state;
     const double residual = verdict->measure == P2P_MEASURE_RESIDUAL ? verdict->tolerance : 0;
-    const char *warning = p2p_problem_fit_warning(self->loaded.problem, x, residual);
+    const char *warning = p2p_problem_fit_warning(self->provider->problem, x, residual);
 
     if (warning != NULL)
         p2pi_node_log(self->node, 1, "%s", warning);
 }
+
+/* ---- the tables of providers.def */
+
+const p2pi_provider_vt p2pi_provider_tables = {
+    .open = open_tables,
+    .free = free_tables,
+    .guard = p2pi_guarding_begin,
+    .start = p2pi_loading_start,
+    .advance = p2pi_loading_advance,
+    .take = take_columns,
+    .trained_point = trained_point,
+    .check_fit = check_fit,
+    .end = p2pi_guarding_end,
+    .resume = resume,
+    .bind = bind_rows,
+    .list = list_columns,
+};
+
+const p2pi_provider_keys p2pi_keys_tables = {
+    .problem_at = p2pi_problem_entry,
+    .problem = p2pi_problem_spec,
+    .shard = p2pi_partition_spec,
+    .study = p2pi_study_source,
+};

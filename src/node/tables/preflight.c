@@ -1,12 +1,14 @@
-#include "node/preflight.h"
-
+/* Finds the errors of a node without starting it, also on a machine that lacks its data. */
 #include "base/fail.h"
+#include "base/host.h"
 #include "data/data_read.h"
 #include "data/empty_columns.h"
 #include "data/table/auxiliary_columns.h"
 #include "node/protocol/machine.h"
+#include "node/stepping.h"
 #include "swarm/description.h"
 
+#include <p2popt/unstable/node_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -132,8 +134,8 @@ try_labels(const p2p_node_config *config)
     return st;
 }
 
-p2p_status
-p2pi_preflight(const p2p_node_config *config)
+static p2p_status
+preflight(const p2p_node_config *config)
 {
     const p2pi_description *v = &config->swarm->values;
     p2pi_shard_rule rule;
@@ -157,4 +159,19 @@ p2pi_preflight(const p2p_node_config *config)
     if ((st = rehearse(*config, NULL)) != P2P_OK || !rule.own || (st = try_labels(config)) != P2P_OK)
         return st;
     return try_any_data(config, &origin, &rule);
+}
+
+p2p_status
+p2p_node_check(const p2p_node_config *given)
+{
+    P2PI_NO_CANCEL;
+    p2p_node_config config;
+    p2p_status st = p2pi_config_take(&config, given);
+
+    if (st == P2P_OK && config.own != NULL)
+        return p2p_fail(P2P_ENOTSUP,
+                        "p2p_node_check: config.own is set: expected config.problem, or a built-in problem");
+    if (st != P2P_OK || (st = p2pi_swarm_layout(config.swarm)) != P2P_OK || (st = preflight(&config)) != P2P_OK)
+        return st;
+    return p2pi_node_check_link(&config);
 }

@@ -1,4 +1,4 @@
-#include "attack/honest_optimum.h"
+#include "node/tables/honest_optimum.h"
 
 #include <p2popt/objective.h>
 #include <p2popt/unstable/objective_details.h>

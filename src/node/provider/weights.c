@@ -6,9 +6,10 @@
  * With the key tolerate, the weights w_i of p2p_swarm_weights replace those of the problem. If the aggregator takes
  * weights, it gets them, and the gradients have none. Otherwise the gradient of a node includes n w_i.
  */
+#include "node/provider/weights.h"
+
 #include "aggregate/aggregator_family.h"
 #include "base/text.h"
-#include "node/tables/tables_state.h"
 #include "problem/problems.h"
 #include "swarm/tolerate.h"
 
@@ -19,24 +20,22 @@ static const double row_margin = 1.25; /* factor by which a table may differ fro
 /* ---- the key tolerate */
 
 p2p_status
-p2pi_weights_find(p2pi_tables *self)
+p2pi_weights_find(p2pi_weights *self, const p2pi_node_state *node, const p2p_problem *problem)
 {
-    const p2pi_node_state *node = self->node;
     const size_t nodes = p2p_swarm_size(node->swarm);
     double *weights;
     p2p_status st;
 
-    self->loaded.weights.factor = 1;
+    self->factor = 1;
     if (node->values->tolerate == 0)
         return P2P_OK;
     if ((weights = p2pi_arena_array(node->arena, nodes, sizeof *weights)) == NULL)
         return P2P_ENOMEM;
-    if ((st = p2p_swarm_weights(node->swarm, self->loaded.problem, nodes, weights)) != P2P_OK)
+    if ((st = p2p_swarm_weights(node->swarm, problem, nodes, weights)) != P2P_OK)
         return st;
-    self->loaded.weights.of = weights;
-    self->loaded.weights.by_rule = p2pi_aggregator_is_for_gradients(node->values->aggregator.s);
-    self->loaded.weights.factor =
-        (self->loaded.weights.by_rule ? 1 : (double)nodes * weights[node->rank]) / self->loaded.problem->weight;
+    self->of = weights;
+    self->by_rule = p2pi_aggregator_is_for_gradients(node->values->aggregator.s);
+    self->factor = (self->by_rule ? 1 : (double)nodes * weights[node->rank]) / problem->weight;
     return P2P_OK;
 }
 
@@ -58,50 +57,48 @@ compare_rows(const p2pi_node_state *node, size_t samples)
 }
 
 void
-p2pi_weights_report(const p2pi_tables *self)
+p2pi_weights_report(const p2pi_weights *self, const p2pi_node_state *node, const p2p_problem *problem)
 {
     char list[300] = "";
 
-    if (self->loaded.weights.of == NULL)
+    if (self->of == NULL)
         return;
-    for (size_t rank = 0; rank < p2p_swarm_size(self->node->swarm) && rank < 24; rank++)
-        p2pi_text_append(list, sizeof list, " %.3g", self->loaded.weights.of[rank]);
-    p2pi_node_log(self->node, 2, "weights of the sites:%s%s", list,
-                  p2p_swarm_size(self->node->swarm) > 24 ? " ..." : "");
-    compare_rows(self->node, p2p_problem_samples(self->loaded.problem));
+    for (size_t rank = 0; rank < p2p_swarm_size(node->swarm) && rank < 24; rank++)
+        p2pi_text_append(list, sizeof list, " %.3g", self->of[rank]);
+    p2pi_node_log(node, 2, "weights of the sites:%s%s", list, p2p_swarm_size(node->swarm) > 24 ? " ..." : "");
+    compare_rows(node, p2p_problem_samples(problem));
 }
 
 /* ---- the nodes in reach */
 
 static double
-mean_of_tolerate(const p2pi_tables *self, const p2pi_absences *absences)
+mean_of_tolerate(const p2pi_weights *self, const p2pi_node_state *node, const p2pi_absences *absences)
 {
-    const size_t nodes = p2p_swarm_size(self->node->swarm);
+    const size_t nodes = p2p_swarm_size(node->swarm);
     double sum = 0, present = 0;
 
     for (uint32_t rank = 0; rank < nodes; rank++)
-        if (rank == self->node->rank || !p2pi_absences_lacks(absences, rank)) {
-            sum += self->loaded.weights.of[rank];
+        if (rank == node->rank || !p2pi_absences_lacks(absences, rank)) {
+            sum += self->of[rank];
             present++;
         }
-    return self->loaded.weights.by_rule ? 1 : (double)nodes * sum / present;
+    return self->by_rule ? 1 : (double)nodes * sum / present;
 }
 
 /* Returns 1 if the rows of a node in reach are not known. */
 static double
-mean_of_rows(const p2pi_tables *self, const p2pi_absences *absences)
+mean_of_rows(const p2pi_node_state *node, const p2p_problem *problem, const p2pi_absences *absences)
 {
-    const p2p_problem *problem = self->loaded.problem;
-    const size_t nodes = p2p_swarm_size(self->node->swarm);
+    const size_t nodes = p2p_swarm_size(node->swarm);
     size_t present = 0, rows = 0;
 
     /* The count of a site with its own file may be forged. */
-    if (problem->shards.count != nodes || (problem->shards.are_claimed && self->node->tolerated > 0))
+    if (problem->shards.count != nodes || (problem->shards.are_claimed && node->tolerated > 0))
         return 1;
     for (uint32_t rank = 0; rank < nodes; rank++) {
         const size_t count = problem->shards.rows[rank];
 
-        if (rank != self->node->rank && p2pi_absences_lacks(absences, rank))
+        if (rank != node->rank && p2pi_absences_lacks(absences, rank))
             continue;
         if (count == 0)
             return 1;
@@ -112,9 +109,10 @@ mean_of_rows(const p2pi_tables *self, const p2pi_absences *absences)
 }
 
 double
-p2pi_tables_weigh(const p2pi_tables *self, const p2pi_absences *absences, double *mean_weight)
+p2pi_weights_in_reach(const p2pi_weights *self, const p2pi_node_state *node, const p2p_problem *problem,
+                      const p2pi_absences *absences, double *mean_weight)
 {
-    if (self->loaded.problem->weighs_samples)
-        *mean_weight = mean_of_rows(self, absences);
-    return self->loaded.weights.of != NULL ? mean_of_tolerate(self, absences) : *mean_weight;
+    if (problem->weighs_samples)
+        *mean_weight = mean_of_rows(node, problem, absences);
+    return self->of != NULL ? mean_of_tolerate(self, node, absences) : *mean_weight;
 }
